@@ -24,6 +24,9 @@ export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentin
   return node.answer.kind === 'data' ? node.answer.replication.role : undefined;
 }
 
+/** How many keys a node reported in the last round; 0 if it did not answer. */
+export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
+
 /** The line of CLUSTER NODES in which a node describes itself. */
 export function selfPeer(node: NodeSnapshot): ClusterPeer | undefined {
   const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;

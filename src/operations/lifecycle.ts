@@ -13,7 +13,7 @@ import { type Text, text } from '../domain/text';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { handOverBeforeRestart, promoteBeforeStart, secondMaster } from './failover/keep-newest-copy';
 import { replicasAhead } from './failover/newest-snapshot';
-import { forEachLimit } from './wait';
+import { forEachLimit, NotYet, waitUntil } from './wait';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
 const AT_A_TIME = 3;
@@ -66,18 +66,46 @@ export async function startNodes(
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const starting = (name: string) => text('Starting {0}', name);
-  await monitor.relist();
-  const first = await replicasAhead(monitor, nodeIds);
+  // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
+  const stopped = await notRunning(monitor, nodeIds, operation.signal);
+  const first = await replicasAhead(monitor, stopped);
+  const rest = stopped.filter((id) => !first.includes(id));
   if (first.length > 0) await each(monitor, first, operation, starting, startServer);
   const remarks: Remark[] = [];
-  for (const id of nodeIds) {
+  for (const id of rest) {
     const promoted = await promoteBeforeStart(monitor, id, operation);
     // Also after a promotion: a server that is configured on its command line cannot be told to follow before it starts.
     const second = await secondMaster(monitor, id);
     for (const what of [promoted, second]) if (what) remarks.push({ node: id, what });
   }
-  await each(monitor, nodeIds, operation, starting, startServer);
+  await each(monitor, rest, operation, starting, startServer);
   return remarks;
+}
+
+/** Docker lists a container as running for up to a second after it has exited (monitor/container-exits.ts). ms */
+const LISTED_MS = 20_000;
+
+/** Those of the nodes that are not running, once the engine's list has caught up. @throws Failure, Cancelled */
+async function notRunning(
+  monitor: EngineMonitor,
+  nodeIds: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const engine = await monitor.connect();
+  const look = async () => {
+    await monitor.relist();
+    const running = nodesOf(monitor, nodeIds).filter(({ container }) => container.state === 'running');
+    for (const { name, container } of running) {
+      const { State } = await inspectContainer(engine, container.id, signal);
+      if (!State.Running) return new NotYet(`${name} has exited, but is listed as running`);
+    }
+    return nodeIds.filter((id) => !running.some((node) => node.id === id));
+  };
+  return waitUntil(text('Checking which nodes are stopped'), look, {
+    signal,
+    timeoutMs: LISTED_MS,
+    everyMs: 200,
+  });
 }
 
 /** Stops the nodes' containers; their servers may save first. @throws Failure, Cancelled */

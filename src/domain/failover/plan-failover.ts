@@ -227,7 +227,7 @@ function cost(snapshot: TopologySnapshot, { hold, absent }: Pick<SwitchPlan, 'ho
  * Whether a replica has nothing yet because its first synchronization is not complete. As master it would make all
  * others empty too, including the old master. A server that has no position in its master's stream reports 0 or 1.
  */
-const awaitsData = ({ answer }: NodeSnapshot): boolean =>
+export const awaitsData = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' &&
   answer.server.keys === 0 &&
   answer.replication.role === 'replica' &&

@@ -15,6 +15,7 @@ import {
   planRenewCertificates,
   planWake,
 } from './containers';
+import { protectData } from './discarded-data';
 import { planSeparateEpochs } from './epochs';
 import type { Repair } from './repair';
 import type { NoRepair, Planned } from './repair-plan';
@@ -52,6 +53,16 @@ export function planRepair(
   snapshot: TopologySnapshot,
   keys: KeyCounts,
   unfixable: readonly string[] = [],
+): Planned {
+  const planned = planByKind(repair, snapshot, keys, unfixable);
+  return planned.kind === 'repair' ? protectData(planned, snapshot) : planned;
+}
+
+function planByKind(
+  repair: Repair,
+  snapshot: TopologySnapshot,
+  keys: KeyCounts,
+  unfixable: readonly string[],
 ): Planned {
   switch (repair.kind) {
     case 'coverSlots':

@@ -155,7 +155,7 @@ function replicate(replica: Clustered, master: Clustered): RepairStep {
 /** Time that allows for a full sync. ms */
 const LINKED_MS = 60_000;
 
-/** Points replicas to another master. Refused if a node would lose keys that the master does not have. */
+/** Points replicas to another master. */
 export function planRepoint(
   repair: Extract<Repair, { kind: 'repoint' }>,
   snapshot: TopologySnapshot,
@@ -170,12 +170,6 @@ export function planRepoint(
   const at = masterPlace(snapshot, master);
   if (at.ip === '') return noRepair(text('The address of {0} on the shared network is unknown', at.name));
   const replicas = snapshot.nodes.filter((n) => repair.replicas.includes(n.id) && n.answer.kind === 'data');
-  const own = replicas.find((n) => hasOwnKeys(n, master));
-  if (own)
-    return noRepair(
-      text('{0} is itself a master and has keys that {1} may not have', own.name, master.name),
-      text('Compare their data, save what you need from {0}, flush it, then try again.', own.name),
-    );
   if (replicas.length === 0) return noRepair(text('None of these nodes is responding'));
   return plan(
     repair,
@@ -200,18 +194,6 @@ export function planRepoint(
       }),
     ),
   );
-}
-
-/**
- * A second master has no data of its own if it shares the master's history and has not gone past the point where they
- * split.
- */
-function hasOwnKeys(n: NodeSnapshot, master: NodeSnapshot): boolean {
-  if (n.answer.kind !== 'data' || master.answer.kind !== 'data') return true;
-  const [its, the] = [n.answer.replication, master.answer.replication];
-  if (its.role === 'replica' || n.answer.server.keys === 0) return false;
-  if (its.replicationId === the.replicationId) return its.offset > the.offset;
-  return its.replicationId !== the.former?.id || its.offset >= the.former.until;
 }
 
 type Setting = Extract<

@@ -1,12 +1,18 @@
 import { nodeByRef, nodeRef } from '../../domain/failover/failover-plan';
-import { failingOver, hasOpenSlots, promotions, shardFor } from '../../domain/failover/plan-failover';
+import {
+  awaitsData,
+  failingOver,
+  hasOpenSlots,
+  promotions,
+  shardFor,
+} from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Persistence } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
-import { masterOf, observedRole, topologyStructure } from '../../domain/topology';
+import { keysOf, masterOf, observedRole, topologyStructure } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { persistenceOf } from '../persistence';
@@ -53,7 +59,7 @@ export async function promoteBeforeStart(
       if (silent?.container.state === 'paused')
         throw new Failure(refused, {
           why: `${silent.name}: ${silent.container.status}`,
-          next: text('Start the replicas first.'),
+          next: text('Unpause {0} first.', silent.name),
         });
       if (silent) return new NotYet(`${silent.name} does not answer`);
       const isFollowed = now && followersWithData(now).length > 0;
@@ -244,8 +250,6 @@ function familyOf({ node, topology }: Found): readonly NodeSnapshot[] {
   return shard ? [...shard.replicas, ...(shard.master ? [shard.master] : [])] : [];
 }
 
-const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
-
 const hasKeys = (node: NodeSnapshot): boolean => keysOf(node) > 0;
 
 /** The other data nodes of a node's shard. */
@@ -258,10 +262,12 @@ const others = (found: Found): NodeSnapshot[] => familyOf(found).filter(({ id })
 export const mayHaveTheOnlyCopy = (found: Found): boolean =>
   (hasKeys(found.node) || isSilent(found.node)) && others(found).length > 0 && !others(found).some(hasKeys);
 
-/** If no data node of the shard responds: one that may still have the data in memory. */
+/** If no node of the shard responds that has received its data: one that may still have it in memory. */
 function silentHolder(found: Found): NodeSnapshot | undefined {
   const family = familyOf(found);
-  return family.some(({ answer }) => answer.kind === 'data') ? undefined : family.find(isSilent);
+  return family.some((node) => node.answer.kind === 'data' && !awaitsData(node))
+    ? undefined
+    : family.find(isSilent);
 }
 
 /** A node's replicas that respond and have keys. */

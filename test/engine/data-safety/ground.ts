@@ -43,6 +43,10 @@ export function layGround() {
             (answer.replication.role === 'master' || answer.replication.link === 'up'),
         ),
       );
+      // After a partial resynchronization, a link is up before the replica has received what it missed.
+      const offsets = ({ nodes }: TopologySnapshot) =>
+        new Set(nodes.map(({ answer }) => answer.kind === 'data' && answer.replication.offset));
+      await bed.see(t.id, 'the same offset everywhere', 20_000, (now) => offsets(now).size === 1);
       const states = await Promise.all(t.nodes.map((n) => bed.run(n, 'INFO', 'replication')));
       expect(await Promise.all(t.nodes.map((n) => bed.run(n, 'DBSIZE'))), states.join('\n')).toEqual([
         100, 100, 100,

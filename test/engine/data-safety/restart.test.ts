@@ -156,3 +156,36 @@ onServers('redis:8.0', (image) => {
     expect(await bed.run(master, 'DBSIZE')).toBe(100);
   });
 });
+
+test('an empty master is not started while one replica is paused and the other is still empty', async () => {
+  const t = await create('replication', 'redis:8.0', { persistence: 'none' });
+  const [master, [paused, empty]] = [headOf(t), replicasOf(t)];
+  if (!paused || !empty) throw new Error('two replicas');
+  await put(master, 100);
+  await keepsAll(t);
+  await pauseNodes(bed.monitor, [paused.id], work());
+  await killNodes(bed.monitor, [master.id, empty.id], work());
+  execFileSync('docker', ['start', empty.container.id]);
+  await bed.see(t.id, 'the empty replica', 20_000, ({ nodes }) =>
+    nodes.some((n) => n.id === empty.id && observedRole(n) === 'replica'),
+  );
+  await expect(startNodes(bed.monitor, [master.id], work())).rejects.toThrow('was not started');
+  await unpauseNodes(bed.monitor, [paused.id], work());
+  await startNodes(bed.monitor, [master.id], work());
+  await keepsAll(t);
+});
+
+test('a master that dies while other nodes are started does not come back empty with them', async () => {
+  const t = await create('replication', 'redis:8.0', { persistence: 'none' });
+  const [master, [replica]] = [headOf(t), replicasOf(t)];
+  if (!replica) throw new Error('no replica');
+  await put(master, 100);
+  await keepsAll(t);
+  await killNodes(bed.monitor, [replica.id], work());
+  const dies = work((step) => {
+    if (step === `Starting ${replica.name}`) execFileSync('docker', ['kill', master.container.id]);
+  });
+  await startNodes(bed.monitor, [replica.id, master.id], dies);
+  await startNodes(bed.monitor, [master.id], work());
+  await keepsAll(t);
+});

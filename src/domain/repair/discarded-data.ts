@@ -1,0 +1,96 @@
+import { formatCount } from '../format';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import { text } from '../text';
+import { keysOf, masterOf, observedRole } from '../topology';
+import type { Repair } from './repair';
+import { type NoRepair, noRepair, type Planned, type RepairPlan } from './repair-plan';
+
+/** A node, and the master whose data it will copy. */
+interface Link {
+  readonly node: NodeSnapshot;
+  readonly master: NodeSnapshot;
+}
+
+/**
+ * A node that connects to a master discards whatever that master lacks. If the master has come back empty, a broken link
+ * is all that protects the last copy.
+ * @returns a refusal if a second master has writes of its own, or a replica would be left with nothing. Otherwise the
+ *   plan, which checks this again before each step, and names the replicas that will have fewer keys
+ */
+export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Planned {
+  const refusal = refusalOf(plan.repair, snapshot);
+  if (refusal) return refusal;
+  const losses = linksAtRisk(plan.repair, snapshot)
+    .filter(({ node, master }) => keysOf(node) > keysOf(master))
+    .map(({ node, master }) =>
+      text(
+        '{0} discards its data (keys: {1}) and copies that of {2} (keys: {3})',
+        node.name,
+        formatCount(keysOf(node)),
+        master.name,
+        formatCount(keysOf(master)),
+      ),
+    );
+  const steps = plan.steps.map((step) => ({
+    ...step,
+    unless: (now: TopologySnapshot) => step.unless?.(now) ?? refusalOf(plan.repair, now)?.why,
+  }));
+  return { ...plan, steps, givesUp: [...plan.givesUp, ...losses] };
+}
+
+function refusalOf(repair: Repair, snapshot: TopologySnapshot): NoRepair | undefined {
+  for (const { node, master } of linksAtRisk(repair, snapshot)) {
+    if (node.answer.kind !== 'data') return noRepair(text('{0} is not responding', node.name));
+    if (master.answer.kind !== 'data') return noRepair(text('{0} is not responding', master.name));
+    if (observedRole(node) === 'master')
+      return noRepair(
+        text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),
+        text('Compare their data, save what you need from {0}, flush it, then try again.', node.name),
+      );
+    if (keysOf(master) === 0)
+      return noRepair(
+        text('{0} would lose all its data, because {1} has no keys', node.name, master.name),
+        text(
+          'To keep the data, stop {1} and use Failover… to promote {0}. To discard it, reconnect them by hand.',
+          node.name,
+          master.name,
+        ),
+      );
+  }
+  return undefined;
+}
+
+const linksAtRisk = (repair: Repair, snapshot: TopologySnapshot): Link[] =>
+  linksMadeBy(repair, snapshot).filter(mayHaveOwnKeys);
+
+/** The replication links that a repair creates or restores. */
+function linksMadeBy(repair: Repair, snapshot: TopologySnapshot): Link[] {
+  switch (repair.kind) {
+    case 'repoint': {
+      const master = snapshot.nodes.find(({ id }) => id === repair.master);
+      const nodes = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
+      return master ? nodes.map((node) => ({ node, master })) : [];
+    }
+    case 'setMasterPassword':
+    case 'joinNetwork':
+    case 'reintroduceNodes':
+    case 'correctAnnouncement':
+      return snapshot.nodes.flatMap((node) => {
+        const master = masterOf(node, snapshot);
+        if (master?.answer.kind !== 'data') return [];
+        return repair.nodes.includes(node.id) || repair.nodes.includes(master.id) ? [{ node, master }] : [];
+      });
+    default:
+      return [];
+  }
+}
+
+/** A node has no data of its own if it shares the master's history and has not gone past the point where they split. */
+function mayHaveOwnKeys({ node, master }: Link): boolean {
+  if (node.answer.kind !== 'data' || master.answer.kind !== 'data') return true;
+  if (keysOf(node) === 0) return false;
+  const [its, the] = [node.answer.replication, master.answer.replication];
+  // A replica only seems to be ahead of its master, if it was asked a moment later.
+  if (its.replicationId === the.replicationId) return its.role === 'master' && its.offset > the.offset;
+  return its.replicationId !== the.former?.id || its.offset >= the.former.until;
+}

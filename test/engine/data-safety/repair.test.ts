@@ -1,0 +1,72 @@
+import { execFileSync } from 'node:child_process';
+import { afterAll, expect, test } from 'vitest';
+import type { Repair } from '../../../src/domain/repair/repair';
+import { render } from '../../../src/domain/text';
+import { promote } from '../../../src/operations/failover/promote';
+import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { runRepair } from '../../../src/operations/repair/run-repair';
+import { node, work } from '../create/bed';
+import { agreed, Mender } from '../repair/mend';
+import { layGround } from './ground';
+import { headOf, replicasOf } from './shards';
+
+const { bed, create, keepsAll, put } = layGround();
+const mender = new Mender(bed.monitor);
+afterAll(() => mender.dispose());
+
+/** The replicas have lost their link, and then somebody else has restarted the master, which keeps nothing on disk. */
+async function emptyMaster(breakLink: readonly string[]) {
+  const t = await create('replication', 'redis:8.0', { persistence: 'none', auth: 'password' });
+  const master = headOf(t);
+  await put(master, 100);
+  await keepsAll(t);
+  for (const replica of replicasOf(t)) await bed.run(replica, ...breakLink);
+  execFileSync('docker', ['restart', master.container.id]);
+  await bed.monitor.refresh();
+  await bed.see(t.id, 'an empty master', 20_000, ({ nodes }) =>
+    nodes.some(({ id, answer }) => id === master.id && answer.kind === 'data' && answer.server.keys === 0),
+  );
+  return { t, master, replica: node(t, (n) => n !== master) };
+}
+
+const ELSEWHERE = ['REPLICAOF', '127.0.0.1', '1'];
+
+test('a replica is not pointed to a master that has lost all data, and the advice saves it', async () => {
+  const { t, master, replica } = await emptyMaster(ELSEWHERE);
+  const repair: Repair = { kind: 'repoint', replicas: [replica.id], master: master.id };
+  await expect(mender.mend(t.id, repair)).rejects.toThrow('would lose all its data');
+
+  await stopNodes(bed.monitor, [master.id], work());
+  await promote(bed.monitor, t.id, replica.id, 'promote', work());
+  await startNodes(bed.monitor, [master.id], work());
+  await keepsAll(t);
+});
+
+test('a replica does not get the password of a master that has lost all data', async () => {
+  const { t, replica } = await emptyMaster(['CONFIG', 'SET', 'masterauth', 'wrong']);
+  const repair: Repair = { kind: 'setMasterPassword', nodes: [replica.id] };
+  await expect(mender.mend(t.id, repair)).rejects.toThrow('would lose all its data');
+});
+
+test('the plan says so if a replica has more keys than the master it will copy', async () => {
+  const { t, master, replica } = await emptyMaster(ELSEWHERE);
+  await put(master, 3);
+  const plan = agreed(
+    await mender.plan(t.id, { kind: 'repoint', replicas: [replica.id], master: master.id }),
+  );
+  expect(plan.givesUp.map((sentence) => render(sentence))).toEqual([
+    `${replica.name} discards its data (keys: 100) and copies that of ${master.name} (keys: 3)`,
+  ]);
+});
+
+test('a second master that accepts a write after the repair was planned stays master', async () => {
+  const t = await create('replication', 'redis:8.0');
+  const second = node(t, (n) => n !== headOf(t));
+  await bed.run(second, 'REPLICAOF', 'NO', 'ONE');
+  const repair: Repair = { kind: 'repoint', replicas: [second.id], master: headOf(t).id };
+  const write = ['exec', second.container.id, 'redis-cli', '-p', String(second.port), 'SET', 'late', 'v'];
+  const late = work(() => execFileSync('docker', write));
+  const plan = agreed(await mender.plan(t.id, repair));
+  await expect(runRepair(mender, t.id, plan, late)).rejects.toThrow('is itself a master');
+  expect(await bed.run(second, 'GET', 'late')).toBe('v');
+});

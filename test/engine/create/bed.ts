@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { homedir } from 'node:os';
 import { listTopologyContainers } from '../../../src/docker/containers';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
@@ -15,6 +15,7 @@ import type { EngineMonitorOptions } from '../../../src/monitor/engine-monitor';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { choosePorts, createTopology } from '../../../src/operations/create/create-topology';
 import { removeByLabel } from '../../../src/operations/remove-topology';
+import { nextPorts } from '../../lab/port-blocks';
 
 /**
  * How long a node may be silent before a failover, ms: long enough that a brief stall of the machine causes no
@@ -49,10 +50,12 @@ export class Bed {
   /** A spec with a unique name and free ports. */
   async spec(shape: Shape, image: string, changes: Partial<Spec> = {}): Promise<Spec> {
     const name = `t-${shape.slice(0, 4)}-${randomBytes(3).toString('hex')}`;
-    // Random, because several beds may be in use at once. A cluster's bus ports, 10,000 higher, stay below the kernel's
-    // ephemeral range: on the built-in engine, a connection could otherwise occupy one.
-    const ports = { firstPort: randomInt(20_000, 22_600), firstSentinelPort: randomInt(12_000, 19_000) };
-    const spec = { ...defaultSpec(shape, name, image), ...patience(shape), ...ports, ...changes } as Spec;
+    const spec = {
+      ...defaultSpec(shape, name, image),
+      ...patience(shape),
+      ...nextPorts(),
+      ...changes,
+    } as Spec;
     return choosePorts(await this.engine(), spec);
   }
 

@@ -48,6 +48,15 @@ class Progress extends DefaultReporter {
     super.onTestRunStart(files);
   }
 
+  /** Vitest gives the reasons only when all files are done, which can be half an hour later. */
+  override onTestCaseResult(test: TestCase): void {
+    super.onTestCaseResult(test);
+    for (const { message, stacks = [] } of test.result().errors ?? []) {
+      const line = stacks.find(({ file }) => file === test.module.moduleId)?.line ?? 1;
+      this.log(`FAILED ${test.module.relativeModuleId}:${line} > ${test.fullName}\n${message}`);
+    }
+  }
+
   override onTestModuleEnd(file: TestModule): void {
     this.#done++;
     // Files without a selected test are not worth a line.

@@ -1,7 +1,9 @@
 import { expect } from 'vitest';
 import { connectionInfo, PASSWORD_VARIABLE } from '../../../src/domain/connection-code/connection-info';
 import type { Shape } from '../../../src/domain/spec';
+import { removeTopology } from '../../../src/operations/remove-topology';
 import { onRows } from '../core';
+import { work } from '../create/bed';
 import { clientBed } from './client-bed';
 import { AWKWARD, runCopiedCode } from './copied-code';
 
@@ -29,5 +31,6 @@ onRows<[Shape, string, 'password' | 'users']>(
     );
     const copied = await runCopiedCode(clients, topology.id, { [PASSWORD_VARIABLE]: login.password });
     for (const code of copied) expect(code).not.toContain(login.password);
+    await removeTopology(bed.monitor, topology.id, work());
   },
 );

@@ -5,6 +5,7 @@ import { announceFor } from '../../../src/operations/announce-endpoints';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { removeTopology } from '../../../src/operations/remove-topology';
 import { onServers } from '../core';
 import { work } from '../create/bed';
 import { firstSlots, master, moveOf } from '../migration/ground';
@@ -45,6 +46,7 @@ onServers('redis:8.0', (image) => {
 
     await announceFor(bed.monitor, id, 'containers', work());
     expect(announcedFor(bed.get(id))).toBe('containers');
+    await removeTopology(bed.monitor, id, work());
   });
 });
 
@@ -80,6 +82,7 @@ test.each(['redis:7.0', 'valkey/valkey:9.1'])(
       ]);
       expect(right.trim()).toBe('16384');
     }
+    await removeTopology(bed.monitor, id, work());
   },
   240_000,
 );

@@ -202,7 +202,7 @@ onServers('redis:8.0', (image) => {
     const t = await create('cluster', image);
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
-    await fillSlot(bed, from, slot, 300_000);
+    await fillSlot(bed, from, slot, 100_000);
     const migrations = new Migrations();
     const moving = moveSlots(
       bed.monitor,

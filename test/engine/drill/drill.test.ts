@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import { undoInterruptedDrill } from '../../../src/app/drill';
 import { TopologyBusy } from '../../../src/app/topology-locks';
@@ -17,9 +17,9 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { CORE } from '../core';
 import { Bed, work } from '../create/bed';
+import { layGround } from '../data-safety/ground';
 
-const bed = new Bed();
-afterAll(() => bed.dispose());
+const { bed, create } = layGround();
 
 const quick: Partial<SentinelSpec> & Partial<ClusterSpec> = { downAfterMs: 1000, nodeTimeoutMs: 1000 };
 
@@ -53,7 +53,7 @@ describe.each<[Spec['shape'], string, Fault]>([
 ])('%s on %s', (shape, image, fault) => {
   const options = { timeout: 180_000, tags: onDockerOnly(fault) };
   test(`a master that suffers "${fault}" is replaced, and clients wait until then`, options, async () => {
-    const t = await bed.create(await bed.spec(shape, image, quick as Partial<Spec>));
+    const t = await create(shape, image, quick as Partial<Spec>);
     const master = masterOf(t);
     const result = await run(t, master, fault);
     expect(result.masterAfter).not.toBe(master.name);
@@ -67,8 +67,11 @@ describe.each<[Spec['shape'], string, Fault]>([
 
 describe('a replication group', () => {
   let t: TopologySnapshot;
+  beforeEach(async () => {
+    t = await create('replication', 'redis:8.0');
+  });
+
   test('a master that is killed is missed until it is back', { timeout: 120_000 }, async () => {
-    t = await bed.create(await bed.spec('replication', 'redis:8.0'));
     const result = await run(t, masterOf(t), 'kill');
     expect(result.masterAfter).toBe(masterOf(t).name);
     expect(longestWait(result.felt)).toBeGreaterThan(4500);
@@ -127,7 +130,7 @@ test('a master that is full refuses writes, evicts nothing, and has its old limi
   ...CORE,
   timeout: 60_000,
 }, async () => {
-  const t = await bed.create(await bed.spec('replication', 'redis:8.0'));
+  const t = await create('replication', 'redis:8.0');
   const master = masterOf(t);
   const settings = async () => [
     await bed.run(master, 'CONFIG', 'GET', 'maxmemory'),
@@ -147,7 +150,7 @@ test('a master that is full refuses writes, evicts nothing, and has its old limi
 });
 
 test('a master that is slow keeps clients waiting, and is not replaced', async () => {
-  const t = await bed.create(await bed.spec('replication', 'redis:8.0'));
+  const t = await create('replication', 'redis:8.0');
   const master = masterOf(t);
   const result = await run(t, master, 'slow');
   expect(longestWait(result.felt)).toBeGreaterThan(400);
@@ -160,7 +163,7 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
   timeout: 180_000,
   tags: onDockerOnly('cannotSave'),
 }, async () => {
-  const t = await bed.create(await bed.spec('sentinel', 'redis:8.0', quick as Partial<Spec>));
+  const t = await create('sentinel', 'redis:8.0', quick as Partial<Spec>);
   const master = masterOf(t);
   const engine = await bed.engine();
   const settings = async () => [
@@ -181,7 +184,7 @@ describe.each<Fault>(['freeze', 'kill', 'cutOff', 'full', 'busy', 'slow', 'canno
   (fault) => {
     const options = { timeout: 120_000, tags: onDockerOnly(fault) };
     test('is undone by the next that looks, and by one alone', options, async () => {
-      const t = await bed.create(await bed.spec('replication', 'redis:8.0'));
+      const t = await create('replication', 'redis:8.0');
       const master = masterOf(t);
       const script = join(__dirname, 'drill-until-killed.ts');
       const child = spawn(process.execPath, ['--import', 'tsx', script, t.id, master.id, fault], {

@@ -40,6 +40,12 @@ async function promoted(own: boolean) {
     await hand.monitor.refresh();
     return (await shown()) === [`${master} master`, `${replica} replica`].sort().join() || shown();
   });
+  // A replica that has not received anything yet cannot be promoted.
+  await hand.cli(master, '-p', String(port), 'SET', 'k', 'v');
+  await hand.until(
+    'copied',
+    async () => (await hand.cli(replica, '-p', String(other), 'GET', 'k')).trim() === 'v',
+  );
   await hand.docker('kill', hand.name(master));
   await hand.until('killed', async () => {
     await hand.monitor.refresh();

@@ -4,12 +4,15 @@ import { planPossibleDrill, runDrill } from '../../../src/app/drill';
 import { failOver, promoteReplica } from '../../../src/app/failover';
 import { moveSlots, undoMigration } from '../../../src/app/migration';
 import { actOnNodes } from '../../../src/app/node-actions';
-import { removeNode } from '../../../src/app/scaling';
+import { addNodes, planAddition, removeNode } from '../../../src/app/scaling';
 import { listBackups } from '../../../src/docker/volumes';
 import { promotions, shardFor } from '../../../src/domain/failover/plan-failover';
+import { Cancelled } from '../../../src/domain/failure';
 import type { OperationContext } from '../../../src/domain/operation-context';
+import type { Repair } from '../../../src/domain/repair/repair';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
-import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import type { Text } from '../../../src/domain/text';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
 import { node, work } from '../create/bed';
@@ -31,6 +34,14 @@ async function killHead(app: Application, t: TopologySnapshot): Promise<Topology
   await app.monitor.relist();
   return (await app.monitor.askAll(t.id)) ?? t;
 }
+
+async function repair(app: Application, t: TopologySnapshot, what: Repair, operation: OperationContext) {
+  const plan = agreed(await prepareRepair(app, t.id, what));
+  return runRepair({ ...app, decide: async () => 'leave' }, t.id, plan, operation);
+}
+
+const send = async ({ monitor }: Application, { id }: NodeSnapshot, ...command: string[]) =>
+  (await monitor.connectionTo(id)).run(command);
 
 /** What is done to the first master of a topology, or with it. */
 export const ACTS = {
@@ -64,10 +75,40 @@ export const ACTS = {
     for (let i = 0; i < slots.length; i += 5) await leave(app.monitor, t.id, slots.slice(i, i + 5), from, to);
     return undoMigration(app, (await app.monitor.askAll(t.id)) ?? t, operation);
   },
-  'is recreated': async (app, t, operation) => {
-    const repair = { kind: 'recreateWithVolume', nodes: [headOf(t).id] } as const;
-    const plan = agreed(await prepareRepair(app, t.id, repair));
-    return runRepair({ ...app, decide: async () => 'leave' }, t.id, plan, operation);
+  'is recreated': (app, t, operation) =>
+    repair(app, t, { kind: 'recreateWithVolume', nodes: [headOf(t).id] }, operation),
+  'gets stray keys back': async (app, t, operation) => {
+    const [owner, other] = [master(t, 0), master(t, 1)];
+    const slots = firstSlots(owner, 300);
+    const id = String(await send(app, owner, 'CLUSTER', 'MYID'));
+    const way = [other.container.ip ?? '', String(other.port), '', '0', '5000'];
+    for (const slot of slots.map(String)) {
+      await send(app, other, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', id);
+      const keys = (await send(app, owner, 'CLUSTER', 'GETKEYSINSLOT', slot, '2')) as string[];
+      await send(app, owner, 'MIGRATE', ...way, 'KEYS', ...keys);
+    }
+    return repair(app, t, { kind: 'closeSlots', slots }, operation);
+  },
+  'gets unassigned slots back': async (app, t, operation) => {
+    await send(app, master(t, 0), 'CLUSTER', 'DELSLOTSRANGE', '0', '99');
+    return repair(app, t, { kind: 'coverSlots', slots: [[0, 99]] }, operation);
+  },
+  'gets a second master as its replica': async (app, t, operation) => {
+    const second = node(t, (n) => replicasOf(t).includes(n));
+    await send(app, second, 'REPLICAOF', 'NO', 'ONE');
+    await send(app, second, 'FLUSHALL');
+    return repair(app, t, { kind: 'repoint', replicas: [second.id], master: headOf(t).id }, operation);
+  },
+  'loses a replica that was half added': async (app, t, operation) => {
+    const plan = await planAddition(app, t, { kind: 'replica', of: headOf(t).id });
+    const { signal, step } = work((told, cancel) => / synchronizes with /.test(told) && cancel());
+    const both = (what: Text) => {
+      step(what);
+      operation.step(what);
+    };
+    await addNodes(app, t, plan, { signal, step: both }).catch((error: unknown) => {
+      if (!(error instanceof Cancelled)) throw error;
+    });
   },
   'is killed in a drill': async (app, t, operation) => {
     const plan = await planPossibleDrill(app.monitor, t, headOf(t), 'kill');

@@ -62,9 +62,11 @@ const IN_MEMORY = { persistence: 'none' } as const;
 /** Keys move from a moment after these steps on. */
 const MOVING = /^Moving .* slots/;
 const RETURNING = /^Undoing/;
+const TRANSFERRING = / transfers \d+ keys/;
 const MOMENTS_MS = new Map([
   [MOVING, 300],
   [RETURNING, 100],
+  [TRANSFERRING, 50],
 ]);
 
 const ROWS: readonly Row[] = [
@@ -120,13 +122,31 @@ const ROWS: readonly Row[] = [
   ['cluster', 'is removed', 'the extension', 'stops', /^Stopping/],
   ['replication', 'is recreated', 'the extension', 'stands still', / is recreated/],
   ['replication', 'is restored from a backup', 'the extension', 'stands still', /^Flushing/],
+  ['replication', 'is restored from a backup', 'the master', 'stops', /^Flushing/],
+  ['sentinel', 'is restored from a backup', 'a sentinel', 'stops', /^Flushing/],
+  ['sentinel', 'has died and is started', 'a sentinel', 'stands still', /becomes master first$/, SNAPSHOTS],
+  ['sentinel', 'is recreated', 'a sentinel', 'stands still', / is recreated/],
+  ['sentinel', 'is killed in a drill', 'a sentinel', 'stops', /^Starting .* again/, { downAfterMs: 5000 }],
+  ['replication', 'is killed in a drill', 'the extension', 'stands still', /^Starting .* again/, SNAPSHOTS],
+  ['cluster', 'takes slots back', 'the target', 'stops', RETURNING],
+  ['replication', 'is removed', 'the engine', 'stops', /^Removing/],
+  ['cluster', 'is removed', 'the extension', 'stops', /^Removing/],
+  ['cluster', 'loses a replica that was half added', 'a replica', 'stands still', /^Cleaning up/],
+  ['sentinel', 'loses a replica that was half added', 'a sentinel', 'stands still', /^Cleaning up/],
+  ['replication', 'loses a replica that was half added', 'the engine', 'stops', /^Cleaning up/],
+  ['cluster', 'gets stray keys back', 'the master', 'stands still', TRANSFERRING],
+  ['cluster', 'gets stray keys back', 'the target', 'stands still', TRANSFERRING],
+  ['cluster', 'gets stray keys back', 'the target', 'stops', TRANSFERRING],
+  ['cluster', 'gets stray keys back', 'a replica', 'stops', TRANSFERRING],
+  ['cluster', 'gets stray keys back', 'the engine', 'stops', TRANSFERRING],
+  ['cluster', 'gets unassigned slots back', 'a replica', 'stands still', / serves slots/],
+  ['cluster', 'gets unassigned slots back', 'the engine', 'stops', / serves slots/],
+  ['cluster', 'gets unassigned slots back', 'the extension', 'stops', / serves slots/],
+  ['replication', 'gets a second master as its replica', 'the master', 'stands still', / follows /],
+  ['replication', 'gets a second master as its replica', 'a replica', 'stands still', / follows /],
+  ['replication', 'gets a second master as its replica', 'the engine', 'stops', / follows /],
+  ['sentinel', 'gets a second master as its replica', 'a sentinel', 'stops', / follows /],
 ];
-
-/** Topologies that are created at once may choose the same ports, so each row has its own, which no other test uses. */
-const portsOf = (row: Row): Partial<Spec> => {
-  const firstPort = 19_100 + 20 * ROWS.indexOf(row);
-  return { firstPort, firstSentinelPort: firstPort + 10 };
-};
 
 test.concurrent.for(ROWS)(
   '%s: a master %s while %s %s at %s, and nothing acknowledged is lost',
@@ -136,7 +156,7 @@ test.concurrent.for(ROWS)(
     const relay = new EngineRelay();
     await relay.listen();
     const app = applicationOn(relay.monitor(), 'the test', '1.0.0');
-    const { id } = await bed.create(await bed.spec(shape, image, { ...portsOf(row), ...changes }));
+    const { id } = await bed.create(await bed.spec(shape, image, changes));
     bed.monitor.attention(id, id);
     const usual = new Set(await mender.rules(id));
     const writers = new Writers(bed.monitor, id, 2);
@@ -148,8 +168,9 @@ test.concurrent.for(ROWS)(
       writers.goOn();
       while (heldBy(writers).length < 100) await sleep(50);
 
-      // What clients write during a restore is lost.
-      if (what === 'is restored from a backup') await writers.rest();
+      // What clients write during a restore is lost, and a second master that has accepted writes cannot be repaired.
+      if (what === 'is restored from a backup' || what === 'gets a second master as its replica')
+        await writers.rest();
 
       let course: string;
       if (who === 'the extension') {

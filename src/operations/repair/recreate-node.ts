@@ -4,6 +4,7 @@ import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { isNotFound } from '../../docker/engine-errors';
 import { copyFile, copyFolder, putFiles, readFile } from '../../docker/files';
+import { exitReport } from '../../docker/logs';
 import { type ContainerDifference, type Replacement, replaceContainer } from '../../docker/replace-container';
 import { isBelow } from '../../domain/evidence';
 import {
@@ -235,7 +236,7 @@ async function awaitServer(
   node: NodeSnapshot,
   containerId: string,
 ): Promise<void> {
-  await waitUntil(
+  const outcome = await waitUntil(
     text('{0}: waiting for its server to respond', node.name),
     async () => {
       try {
@@ -243,6 +244,8 @@ async function awaitServer(
         await monitor.relist();
         const now = monitor.store.get(topologyId)?.nodes.find((n) => n.container.id === containerId);
         if (!now) return new NotYet(`${node.name}: its new container is not listed`);
+        const exit = await exitReport(await monitor.connect(), containerId);
+        if (exit !== undefined) return new Failure(text('{0}: its server exited', node.name), { why: exit });
         const connection = await monitor.connectionTo(now.id);
         const role = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
         const [reply] = await connection.batch(role, 2000);
@@ -260,6 +263,7 @@ async function awaitServer(
     },
     { signal: NEVER, timeoutMs: UP_MS, everyMs: 300 },
   );
+  if (outcome instanceof Failure) throw outcome;
 }
 
 /** The server writes its whole data set while clients wait. In ms. */

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { DATA_CONF } from '../../../src/domain/create/plan-topology';
 import { nodeRef } from '../../../src/domain/failover/failover-plan';
 import { planFailover } from '../../../src/domain/failover/plan-failover';
 import type { RecreateStep } from '../../../src/domain/repair/repair-plan';
@@ -305,4 +306,12 @@ onServers('redis:8.0', (image) => {
       s.nodes.some((n) => n.id !== old.id && observedRole(n) === 'master'),
     );
   }, 120_000);
+});
+
+test('a recreated server that exits is reported at once, in its own words', async () => {
+  const t = await create('replication', 'redis:8.0');
+  const [replica] = replicasOf(t);
+  if (!replica) throw new Error('no replica');
+  execFileSync('docker', ['exec', replica.container.id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
+  await expect(recreateNode(bed.monitor, t, recreation(replica), work())).rejects.toThrow('Bad directive');
 });

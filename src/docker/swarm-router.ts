@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
+import { Failure } from '../domain/failure';
+import { text } from '../domain/text';
 import type { ListedContainer } from './container-row';
-import { engineTrouble, isNotFound } from './engine-errors';
+import { engineTrouble, engineWords, isNotFound } from './engine-errors';
 import { LABEL } from './labels';
 import { LEASE_VOLUME } from './lease';
 import { lastEighth } from './networks';
@@ -39,7 +41,7 @@ export class Router {
       }
       case 'volumes':
         if (name.startsWith(LEASE_VOLUME) || JSON.stringify(call.options ?? '').includes(LABEL.lease))
-          return this.#askForLease(call, name);
+          return this.#askForLease(call, name).catch(explainLostManagers);
         if (name === 'create') return (await this.#machineFor(call)).ask(call);
         return name === ''
           ? this.#listVolumes(call)
@@ -105,7 +107,7 @@ export class Router {
         first ??= error;
       }
     }
-    throw first ?? new Error('no manager of the Swarm responds');
+    throw first ?? new Error(NO_MANAGER);
   }
 
   /** The machine that knows a path. @throws if none does */
@@ -229,6 +231,25 @@ export class Router {
     const containers = replies.map(({ answer }) => answer.Containers);
     return replies[0] && { ...replies[0].answer, Containers: Object.assign({}, ...containers) };
   }
+}
+
+/** What a manager says that has lost most of the others. */
+const NO_LEADER = /does not have a leader/;
+
+const NO_MANAGER = 'no manager of the Swarm responds';
+
+/** Without its managers, a Swarm can neither lock a topology nor attach a container to its network. */
+function explainLostManagers(error: unknown): never {
+  const why = engineWords(error);
+  if (engineTrouble(error) === undefined && why !== NO_MANAGER && !NO_LEADER.test(why)) throw error;
+  throw new Failure(text('Topologies cannot be changed while the Swarm has no working manager'), {
+    why,
+    next: text(
+      'Their servers keep running. Bring the manager back, then try again. With three managers, one may fail.',
+    ),
+    remedies: ['retry'],
+    cause: error,
+  });
 }
 
 interface LabelFilter {

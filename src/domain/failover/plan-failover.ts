@@ -1,8 +1,10 @@
+import { vitalMachines } from '../create/placement';
 import { formatBytes } from '../format';
 import { monitoredName, sentinelViews } from '../node-health';
+import { majorityOf } from '../scaling/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { lagBytes, masterOf, observedRole, type Shard, topologyStructure } from '../topology';
+import { lagBytes, masterOf, observedRole, type Shard, topologyStructure, votingMasters } from '../topology';
 import {
   type Candidate,
   type FailoverPlan,
@@ -165,7 +167,7 @@ function planSwitch(
     kind: 'failover',
     ...roles,
     steps: switchSteps(roles, monitoredName(snapshot)),
-    cost: cost(snapshot, roles),
+    cost: [...cost(snapshot, roles), ...crowding(snapshot, master, chosen)],
   };
 }
 
@@ -221,6 +223,17 @@ function cost(snapshot: TopologySnapshot, { hold, absent }: Pick<SwitchPlan, 'ho
     if (!stopped) said.push(text('{0} is not responding and is left unchanged', ref.name));
   }
   return said;
+}
+
+/** Warns if a failover puts so many masters on one machine of a Swarm that the cluster would stop without it. */
+function crowding(snapshot: TopologySnapshot, master: NodeSnapshot, chosen: NodeSnapshot): Text[] {
+  const before = votingMasters(snapshot);
+  const after = before.map((one) => (one.id === master.id ? chosen : one));
+  const needed = majorityOf(before.length);
+  if (vitalMachines(before, needed).length > 0) return [];
+  return vitalMachines(after, needed).map((machine) =>
+    text('Afterwards, so many masters are on {0} that the cluster stops if it fails', machine),
+  );
 }
 
 /**

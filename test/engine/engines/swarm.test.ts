@@ -3,13 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Application } from '../../../src/app/application';
+import { type Application, applicationOn } from '../../../src/app/application';
 import { removeTopology as removeInAnyCase } from '../../../src/app/create';
+import { addNodes, planAddition, removeNode } from '../../../src/app/scaling';
 import { TopologyLocks } from '../../../src/app/topology-locks';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { takeLease } from '../../../src/docker/lease';
 import { listLeaseVolumes } from '../../../src/docker/volumes';
 import { silentLog } from '../../../src/domain/log';
+import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
@@ -21,11 +23,14 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { PartlyRemoved, removeTopology } from '../../../src/operations/remove-topology';
+import { fill } from '../../bench/reshard/slot-data';
 import { copyImage } from '../../lab/engines/docker-at';
 import { Swarm } from '../../lab/engines/swarm';
+import { deleteBackupsOf } from '../../search/backups';
 import { onRows } from '../core';
 import { Bed, work } from '../create/bed';
-import { firstSlots, master, moveOf } from '../migration/ground';
+import { ACTS } from '../data-safety/acts';
+import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/ground';
 import { Mender } from '../repair/mend';
 
 const IMAGE = 'redis:8.0';
@@ -169,4 +174,43 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   expect(bed.get(id).nodes.map(({ container }) => container.state)).toEqual(Array(6).fill('running'));
   await removeTopology(bed.monitor, id, work());
   expect(await bed.leftovers(id)).toEqual([]);
+}, 500_000);
+
+test('a cluster is backed up and restored, grows and shrinks, and keeps its keys when the only manager fails', async () => {
+  const { id } = await bed.create(await bed.spec('cluster', IMAGE, { nodeTimeoutMs: 5000 }));
+  const app = applicationOn(bed.monitor, 'this test', '1.1.0');
+  const now = async () => (await bed.monitor.askAll(id)) ?? bed.get(id);
+  await fill(bed.monitor, await now(), 1);
+  await ACTS['is restored from a backup'](app, await now(), work());
+
+  const addition = await planAddition(app, await now(), { kind: 'replica', of: master(await now(), 0).id });
+  await addNodes(app, await now(), addition, work());
+  expect(machinesOf((await now()).nodes.filter(({ shard }) => shard === 0))).toEqual([
+    'machine-1',
+    'machine-2',
+    'machine-3',
+  ]);
+  const removal = planRemoval(await now(), `${id}/${addition.places[0]?.name}`);
+  const [plan] = removal.kind === 'cannot' ? [] : removal.plans;
+  if (!plan) throw new Error('the new replica cannot be removed');
+  await removeNode(app, await now(), plan, work());
+
+  await swarm.manager.fail();
+  await bed.see(id, 'all slots served by the other machines', 60_000, (t) => {
+    const left = t.nodes.filter(({ container }) => !container.machineIsAway);
+    return (
+      left.length === 4 &&
+      slotOwners(t).unservedCount === 0 &&
+      left.every(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'ok')
+    );
+  });
+  expect(await harm(bed, id, 1)).toEqual(UNHARMED);
+  await expect(removeInAnyCase(app, await now(), work())).rejects.toThrow('no working manager');
+
+  await swarm.manager.recover();
+  await bed.see(id, 'the manager is back', 60_000, (t) => t.nodes.every((n) => !n.container.machineIsAway));
+  await deleteBackupsOf(app, await now());
+  await removeInAnyCase(app, await now(), work());
+  expect(await bed.leftovers(id)).toEqual([]);
+  await app.close();
 }, 500_000);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { planFailover } from '../../../src/domain/failover/plan-failover';
 import { outageOf } from '../../../src/domain/outage';
 import { planRepair } from '../../../src/domain/repair/plan-repair';
 import { shownStep } from '../../../src/domain/repair/repair-plan';
@@ -52,6 +53,17 @@ test('most masters are on one machine: one of them fails over to another machine
     ['failOver', 'n1', 'CLUSTER FAILOVER'],
   ]);
   expect(planned.givesUp.map((text) => render(text))).toContain('No acknowledged write is lost');
+});
+
+test.each([
+  ['abbcca', ['Afterwards, so many masters are on b that the cluster stops if it fails']],
+  ['adbcca', []],
+  ['aaaaaa', []],
+])('a failover warns only if it makes a machine vital (%s)', (machines, warnings) => {
+  const t = on(machines, cluster());
+  const plan = planFailover(t, t.nodes[1]?.id);
+  if (plan.kind === 'cannot') throw new Error(render(plan.why));
+  expect(plan.cost.map((text) => render(text)).filter((line) => line.includes('masters'))).toEqual(warnings);
 });
 
 test('with two machines, one of them always has most masters', () => {

@@ -70,7 +70,7 @@ function onTimeline(
       begun = true;
     };
     try {
-      const result = await observingPrograms(app, topology, doing, () => act({ ...own, step }));
+      const result = await observingPrograms(app, topology, doing, own, () => act({ ...own, step }));
       tell('result', result.lostBytes === 0 ? 'good' : 'warning', failoverOutcome(result));
       return result;
     } catch (error) {

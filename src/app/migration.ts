@@ -106,7 +106,7 @@ function run(
   };
   return runOperation(app, topology, { doing }, operation, async (own) => {
     try {
-      const result = await observingPrograms(app, topology, doing, () => act(own), { slotsMove: true });
+      const result = await observingPrograms(app, topology, doing, own, () => act(own), { slotsMove: true });
       const { outcome, remarks } = result;
       conclude({ outcome, what: migrationEnd(result), remarks });
       return result;

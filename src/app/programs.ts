@@ -1,5 +1,5 @@
 import { errorMessage, Failure } from '../domain/failure';
-import { NEVER } from '../domain/operation-context';
+import { NEVER, type OperationContext } from '../domain/operation-context';
 import { outageOf } from '../domain/outage';
 import {
   type ConnectedProgram,
@@ -15,13 +15,14 @@ import type { Application } from './application';
 
 /**
  * Runs an operation that may interrupt the user's programs. What it meant for them is in the timeline when they are back,
- * or have had time enough. The operation's own result does not wait for that.
+ * or have had time enough. The operation's own result waits for that only if it has `onPrograms`.
  * @throws what `act` throws
  */
 export async function observingPrograms<T>(
   app: Application,
   topology: TopologySnapshot,
   cause: Text,
+  { onPrograms, signal, step }: OperationContext,
   act: () => Promise<T>,
   { slotsMove = false } = {},
 ): Promise<T> {
@@ -31,11 +32,15 @@ export async function observingPrograms<T>(
   try {
     return await act();
   } finally {
-    observer
-      .settled(at, NEVER)
-      .then((programs) => record(app, topology, { at, cause, shape: topology.shape, programs }))
+    const settled = onPrograms ? observer.settled(at, signal, step) : observer.settled(at, NEVER);
+    const reported = settled
+      .then((programs) => {
+        record(app, topology, { at, cause, shape: topology.shape, programs });
+        onPrograms?.(programs);
+      })
       .catch((error: unknown) => app.log.warn(`programs of ${topology.name}: ${errorMessage(error)}`))
       .finally(() => observer.stop());
+    if (onPrograms) await reported;
   }
 }
 

@@ -17,13 +17,15 @@ export interface EngineOptions {
   readonly publishOn?: string | undefined;
   /** Whether to include topologies that Topology Lab did not create. That takes longer. */
   readonly discovery?: boolean;
+  /** Called when the built-in engine was started without having been asked for. */
+  readonly onFallback?: () => void;
 }
 
 /** The application without an editor. The engine is contacted when it is first needed. */
 export function createApplication(options: EngineOptions, log: Log): ClosableApplication {
   const { publishOn = USUAL_CONTAINERS.publishOn, discovery = false } = options;
   const monitor = new EngineMonitor({
-    endpoint: () => findEndpoint(options.engine, log),
+    endpoint: () => findEndpoint(options, log),
     log,
     discovery: () => ({ enabled: discovery, ignore: [] }),
     containers: () => ({ ...USUAL_CONTAINERS, publishOn }),
@@ -39,13 +41,14 @@ export const removeEngine = (): Promise<void> =>
   removeBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
 
 /** The engine asked for. On a Linux machine without any engine, the built-in one takes its place. @throws Failure */
-async function findEndpoint(asked = '', log: Log): Promise<Endpoint> {
+async function findEndpoint({ engine = '', onFallback }: EngineOptions, log: Log): Promise<Endpoint> {
   const [env, home] = [process.env, homedir()];
-  const found = await resolveEndpoint({ setting: asked, env, home });
+  const found = await resolveEndpoint({ setting: engine, env, home });
   const endpoint = (await isMissing(found)) ? await resolveEndpoint({ setting: BUILT_IN, env, home }) : found;
   if (endpoint.source !== BUILT_IN) return endpoint;
   log.info('using the built-in engine');
-  await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(env, home));
+  const isNew = await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(env, home));
+  if (isNew && engine !== BUILT_IN) onFallback?.();
   return endpoint;
 }
 

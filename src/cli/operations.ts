@@ -18,28 +18,74 @@ import { evaluateNow } from '../domain/findings/evaluate-rules';
 import { currentFinding, type RepairableFinding, repairableFindings } from '../domain/findings/rule';
 import { migrationEnd } from '../domain/migration/migration-progress';
 import { type NamedMigrationRequest, planMoves, resolveRequest } from '../domain/migration/plan-migration';
+import { programAdvice } from '../domain/programs/program-advice';
+import {
+  PROGRAM_COLUMNS,
+  type ProgramImpact,
+  programRow,
+  programsOutcome,
+} from '../domain/programs/program-impact';
 import type { AdditionRequest } from '../domain/scaling/plan-addition';
 import { planRemoval } from '../domain/scaling/plan-removal';
 import { majorityOf } from '../domain/scaling/sizes';
 import type { TopologySnapshot } from '../domain/snapshot';
+import type { Shape } from '../domain/spec';
 import { type Text, text } from '../domain/text';
 import { findNodeByName, observedRole } from '../domain/topology';
 import { expectationsOf, junitReport, lostWrites } from './drill-expectations';
-import { inCommands, say } from './output';
+import { inCommands, say, table } from './output';
 import { demandTopology, type Invocation } from './topologies';
+
+export interface ProgramsOptions {
+  /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */
+  readonly programs?: true;
+}
+
+/** What an operation runs with, and how its result is printed: with a report on programs if that is wanted. */
+function reporting({ out, operation }: Invocation, { shape }: TopologySnapshot, wanted: ProgramsOptions) {
+  let programs: readonly ProgramImpact[] | undefined;
+  const onPrograms = (found: readonly ProgramImpact[]) => {
+    programs = found;
+  };
+  return {
+    operation: wanted.programs ? { ...operation, onPrograms } : operation,
+    print: (data: object, lines: readonly Text[]) =>
+      out.result({ ...data, programs }, [
+        ...lines.map(say),
+        ...(programs ? programLines(programs, shape) : []),
+      ]),
+  };
+}
+
+function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const outcome = say(programsOutcome(programs));
+  if (programs.length === 0) return [outcome];
+  const rows = programs.map((one) =>
+    programRow(one).map((cell) => (typeof cell === 'string' ? cell : say(cell))),
+  );
+  return [
+    '',
+    ...table(PROGRAM_COLUMNS.map(say), rows),
+    '',
+    outcome,
+    ...programAdvice(programs, shape).map(say),
+  ];
+}
 
 /** Hands over to a replica, or promotes one whose master is lost if the caller agreed to lose writes. */
 export async function failover(
-  { app, out, operation }: Invocation,
+  invocation: Invocation,
   name: string,
   node: string | undefined,
-  agreed: boolean,
+  options: AgreedOptions & ProgramsOptions,
 ): Promise<void> {
+  const { app } = invocation;
   const topology = await demandTopology(app, name);
+  const { operation, print } = reporting(invocation, topology, options);
   const id = node === undefined ? undefined : findNodeByName(topology, node).id;
   const plan = planFailover(topology, id);
   const [promotion] = plan.kind === 'cannot' ? plan.promotions : [];
-  if (promotion && !agreed)
+  if (promotion && !options.yes)
     throw new Failure(text('The master of {0} is lost', topology.name), {
       next: text('With --yes, {0} is promoted. Writes that it had not received are lost.', promotion.to.name),
     });
@@ -47,22 +93,25 @@ export async function failover(
     ? await promoteReplica(app, topology, promotion, operation)
     : await failOver(app, topology, id, operation);
   const { from, to, heldMs, lostBytes } = result;
-  out.result({ from, to, heldMs, lostBytes }, say(failoverOutcome(result)));
+  print({ from, to, heldMs, lostBytes }, [failoverOutcome(result)]);
 }
 
 /** Moves slots to a master, away from one, or so that each has its share. */
 export async function reshard(
-  { app, out, operation }: Invocation,
+  invocation: Invocation,
   name: string,
   request: NamedMigrationRequest,
+  options: ProgramsOptions,
 ): Promise<void> {
+  const { app } = invocation;
   const topology = await demandTopology(app, name);
+  const { operation, print } = reporting(invocation, topology, options);
   const plan = planMoves(topology, resolveRequest(topology, request));
   if (plan.kind === 'cannot')
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
-  if (plan.kind === 'nothing') return out.result({ slotsMoved: 0, keysMoved: 0 }, say(plan.why));
+  if (plan.kind === 'nothing') return print({ slotsMoved: 0, keysMoved: 0 }, [plan.why]);
   const result = await moveSlots(app, topology, plan.moves, undefined, operation);
-  out.result(result, [migrationEnd(result), ...result.remarks].map(say));
+  print(result, [migrationEnd(result), ...result.remarks]);
 }
 
 export interface AddOptions {

@@ -8,10 +8,17 @@ import type { Shape, Spec } from '../domain/spec';
 import { text } from '../domain/text';
 import { readTopologyFile } from '../domain/topology-file';
 import { createApplication, removeEngine, version } from './application';
-import type { Addition, AddOptions, AgreedOptions, DrillOptions } from './operations';
+import type { Addition, AddOptions, AgreedOptions, DrillOptions, ProgramsOptions } from './operations';
 import { Output } from './output';
 import type { Invocation } from './topologies';
-import { isTopologyFile, randomName, readFileOf, specOf, type TopologyFields } from './topology-fields';
+import {
+  isTopologyFile,
+  randomName,
+  readFileOf,
+  specOf,
+  type TopologyFields,
+  usualClients,
+} from './topology-fields';
 
 /** The options of every command. */
 interface CommonOptions {
@@ -35,13 +42,16 @@ const READING = ['ls', 'status', 'env', 'diagnose'];
 /** npm passes Ctrl-C on to a command that the terminal has told already. Only a later one is a second one. ms */
 const SAME_CTRL_C_MS = 1000;
 
+const FALLBACK =
+  'No Docker engine was found, so the built-in engine was started. It keeps running; “redis-topology-lab remove-engine --yes” removes it.';
+
 /** @param topology what the command is about, for advice after a failure */
 async function perform(command: Command, topology: string | undefined, work: Work): Promise<void> {
   const options = command.optsWithGlobals<CommonOptions>();
   const out = new Output({ json: options.json === true, verbose: options.verbose === true });
   // These two concern only what we create, and finding the rest takes time.
   const discovery = !['run', 'up'].includes(command.name());
-  const app = createApplication({ ...options, discovery }, out.log);
+  const app = createApplication({ ...options, discovery, onFallback: () => out.note(FALLBACK) }, out.log);
   // Anything may end an operation: Ctrl-C, a CI system, or the time limit. It then cleans up.
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
@@ -172,11 +182,17 @@ function wantedByOptions(command: Command, defaultName: string): Wanted {
   return { spec: specOf(asked, defaultName, options.engine), asked };
 }
 
-/** The topology that a file describes, with what the options change. @throws Failure */
-async function wantedByFile(path: string, options: FieldOptions): Promise<Wanted> {
+/**
+ * The topology that a file describes, with what the options change. `up` creates the same as the editor does; `run` knows
+ * where its client is.
+ * @throws Failure
+ */
+async function wantedByFile(command: Command, path: string): Promise<Wanted> {
+  const options = command.optsWithGlobals<FieldOptions & CommonOptions>();
   const { fields, spec, mark } = await readFileOf(path);
   const asked = fieldsOf(options, spec.shape);
-  return { spec: readTopologyFile(JSON.stringify({ ...fields, ...asked }), path), asked, mark };
+  const clients = command.name() === 'run' ? usualClients(asked.shape ?? spec.shape, options.engine) : {};
+  return { spec: readTopologyFile(JSON.stringify({ ...clients, ...fields, ...asked }), path), asked, mark };
 }
 
 /** All commands. What they do is loaded when they are run. */
@@ -215,7 +231,7 @@ ${example('redis-topology-lab run --shape sentinel --image redis:8 -- npm test')
       const { run } = await import('./run');
       const name = randomName('run');
       const { spec } = options.file
-        ? await wantedByFile(options.file, options)
+        ? await wantedByFile(command, options.file)
         : wantedByOptions(command, name);
       const anyPorts = options.port === undefined;
       const { deadline } = invocation;
@@ -235,7 +251,7 @@ described(program.command('up'))
       const { up } = await import('./topologies');
       const { spec, asked, mark } =
         wanted !== undefined && isTopologyFile(wanted)
-          ? await wantedByFile(wanted, options)
+          ? await wantedByFile(command, wanted)
           : wantedByOptions(command, wanted ?? options.shape ?? 'replication');
       return up(invocation, spec, asked, mark);
     }),
@@ -279,6 +295,11 @@ named('env', 'print how programs on this machine connect', 'env shop').action(
     perform(command, name, async (invocation) => (await import('./topologies')).env(invocation, name)),
 );
 
+const PROGRAMS = [
+  '--programs',
+  'wait for connected programs to come back, and report what each went through',
+] as const;
+
 named(
   'failover',
   'fail over from a master to a replica, without losing an acknowledged write',
@@ -289,10 +310,12 @@ named(
     'the replica to promote, or the master to fail over; needed if there are several masters',
   )
   .option('--yes', 'if the master is lost, promote a replica without the writes that it lacks')
-  .action((name: string, node: string | undefined, { yes }: AgreedOptions, command: Command) =>
-    perform(command, name, async (invocation) =>
-      (await import('./operations')).failover(invocation, name, node, yes === true),
-    ),
+  .option(...PROGRAMS)
+  .action(
+    (name: string, node: string | undefined, options: AgreedOptions & ProgramsOptions, command: Command) =>
+      perform(command, name, async (invocation) =>
+        (await import('./operations')).failover(invocation, name, node, options),
+      ),
   );
 
 const list = (given: string, before: readonly string[] = []): readonly string[] => [...before, given];
@@ -306,6 +329,7 @@ named(
   .option('--slots <n>', 'how many', whole)
   .option('--from <master>', 'take them from this master only; repeatable', list)
   .option('--drain <master>', 'move all slots away from this master')
+  .option(...PROGRAMS)
   .action((name: string, options: ReshardOptions, command: Command) =>
     perform(command, name, async (invocation) => {
       const { drain, to, slots, from } = options;
@@ -313,23 +337,24 @@ named(
         drain === undefined
           ? { how: 'move' as const, to, slots, from }
           : { how: 'drain' as const, from: [drain] };
-      return (await import('./operations')).reshard(invocation, name, request);
+      return (await import('./operations')).reshard(invocation, name, request, options);
     }),
   );
 
-interface ReshardOptions {
+interface ReshardOptions extends ProgramsOptions {
   readonly to?: string;
   readonly slots?: number;
   readonly from?: readonly string[];
   readonly drain?: string;
 }
 
-named('rebalance', 'give every master of a cluster its share of the slots', 'rebalance shop').action(
-  (name: string, _, command: Command) =>
+named('rebalance', 'give every master of a cluster its share of the slots', 'rebalance shop')
+  .option(...PROGRAMS)
+  .action((name: string, options: ProgramsOptions, command: Command) =>
     perform(command, name, async (invocation) =>
-      (await import('./operations')).reshard(invocation, name, { how: 'rebalance' }),
+      (await import('./operations')).reshard(invocation, name, { how: 'rebalance' }, options),
     ),
-);
+  );
 
 named('add', 'add nodes', 'add shop replica --of shop-7000')
   .addArgument(

@@ -12,15 +12,18 @@ import { FILE_ENDING, readTopologyFile } from '../domain/topology-file';
 /** The fields of a topology file. Omitted ones have the wizard's defaults. */
 export type TopologyFields = Readonly<Record<string, unknown>>;
 
+/** The clients of a cluster run on this machine, or in containers if its nodes may be on several machines. */
+export const usualClients = (shape: unknown, engine = ''): TopologyFields =>
+  shape === 'cluster' && !engine.startsWith(SWARM) ? { clients: 'host' } : {};
+
 /**
- * Reads fields into a spec. Unless they say otherwise, the clients of a cluster run on this machine, or in containers if
- * its nodes may be on several machines.
+ * Reads fields into a spec, with {@link usualClients} unless they say otherwise.
  * @param engine as asked for
  * @throws Failure that says which field is wrong and why
  */
 export function specOf(fields: TopologyFields, defaultName: string, engine = ''): Spec {
   const { shape = 'replication', image = NEWEST_REDIS } = fields;
-  const clients = shape === 'cluster' && !engine.startsWith(SWARM) ? { clients: 'host' } : {};
+  const clients = usualClients(shape, engine);
   return readTopologyFile(JSON.stringify({ ...clients, ...fields, shape, image }), defaultName);
 }
 

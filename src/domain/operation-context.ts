@@ -1,4 +1,5 @@
 import { Failure } from './failure';
+import type { ProgramImpact } from './programs/program-impact';
 import type { Text } from './text';
 
 /** Lets an operation report its progress and be canceled. */
@@ -12,6 +13,8 @@ export interface OperationContext {
    * @throws LockLost; Failure if the lock cannot be checked
    */
   readonly proveLock?: (() => Promise<void>) | undefined;
+  /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
+  readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;
 }
 
 /** A signal that is never aborted, for work that must not be canceled halfway. */

@@ -12,10 +12,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { builtInFolder } from '../../../src/docker/built-in-engine';
 import { ensureImages } from '../../lab/images';
 import { projectDir } from '../../lab/paths';
+import { ensureStockClients, PYTHON } from '../connection-code/client-programs';
 import { Bed } from '../create/bed';
 
 const project = mkdtempSync(join(tmpdir(), 'npm-project-'));
@@ -55,24 +56,44 @@ const documented = (words: string): string => {
   return found;
 };
 
-/** The names of the topologies that runs and tests have left behind. */
-async function remains(): Promise<string[]> {
-  await bed.monitor.refresh();
-  return bed.monitor.store.topologies.map(({ name }) => name).filter((name) => /^(run|test)-/.test(name));
+/** Adds a file to the project for one test: `node --test` would run those of the others, too. */
+function write(name: string, content: string): void {
+  writeFileSync(join(project, name), content);
+  onTestFinished(() => rmSync(join(project, name)));
+}
+
+/** Expects that a program has named its topology, and that nothing is left of it. Other tests have topologies, too. */
+async function expectRemoved(said: string): Promise<void> {
+  const [, name = ''] = /TOPOLOGY (\S+)/.exec(said) ?? [];
+  expect(name, said).toMatch(/^(run|test)-/);
+  expect(await bed.leftovers(name)).toEqual([]);
 }
 
 test('an empty project installs the package, and its tests survive a failover', async () => {
-  writeFileSync(join(project, 'counter.test.mjs'), documented("from 'node:test'"));
-  expect(run('npm', 'test')).toContain('✔ a counter survives a failover');
-  expect(await remains()).toEqual([]);
+  write(
+    'counter.test.mjs',
+    `${documented("from 'node:test'")}after(() => console.log('TOPOLOGY', redis.name));`,
+  );
+  const said = run('npm', 'test');
+  expect(said).toContain('✔ a counter survives a failover');
+  await expectRemoved(said);
 });
 
 test('the cluster of the vitest example loses a master, but no key', () => {
   const name = 'cluster.test.ts';
-  writeFileSync(join(project, name), documented("from 'vitest'"));
+  write(name, documented("from 'vitest'"));
   symlinkSync(join(projectDir, 'node_modules/vitest'), join(project, 'node_modules/vitest'));
   const vitest = join(projectDir, 'node_modules/vitest/vitest.mjs');
   expect(run(process.execPath, vitest, 'run', name)).toContain('1 passed');
+});
+
+test('the Python example survives a failover', async () => {
+  await ensureStockClients();
+  write('example.py', documented('from redis.sentinel'));
+  const call = 'import example; example.test_a_counter_survives_a_failover()';
+  expect(run('npx', 'redis-topology-lab', 'run', '--shape', 'sentinel', '--', PYTHON, '-c', call)).toContain(
+    'is now master',
+  );
 });
 
 interface Jobs {
@@ -81,14 +102,13 @@ interface Jobs {
 }
 
 test('the jobs of GitHub and GitLab run the tests as they stand in the documentation', async () => {
-  writeFileSync(join(project, 'job.test.mjs'), "console.log('JOB', process.env.REDIS_TOPOLOGY);");
+  write('job.test.mjs', "console.log('TOPOLOGY', process.env.REDIS_TOPOLOGY);");
   const github = load(documented('runs-on:')) as Jobs['github'];
   const gitlab = load(documented('script:')) as Jobs['gitlab'];
   for (const line of [github.jobs.test.steps.at(-1)?.run, gitlab.test.script.at(-1)]) {
     expect(line).toMatch(/^npx redis-topology-lab run .* -- npm test$/);
-    expect(run('sh', '-c', line ?? '')).toMatch(/JOB run-\w+/);
+    await expectRemoved(run('sh', '-c', line ?? ''));
   }
-  expect(await remains()).toEqual([]);
 });
 
 test('without Docker, the package brings an engine of its own, and removes it when asked to', () => {
@@ -96,6 +116,16 @@ test('without Docker, the package brings an engine of its own, and removes it wh
   const env = { ...process.env, XDG_DATA_HOME: data };
   const cli = (...args: string[]) =>
     execFileSync('npx', ['redis-topology-lab', ...args], { cwd: project, encoding: 'utf8', env });
+  // Hides the socket of this machine's engine, if it has one.
+  const hidden = 'mount -t tmpfs none /run && exec env -u DOCKER_HOST -u DOCKER_CONTEXT "$@"';
+  const ls = ['-rm', 'sh', '-c', hidden, 'sh', 'npx', 'redis-topology-lab', 'ls', '--json'];
+  const list = () =>
+    spawnSync('unshare', ls, { cwd: project, encoding: 'utf8', env: { ...env, HOME: data } });
+  expect(list()).toMatchObject({
+    stdout: '[]\n',
+    stderr: expect.stringContaining('the built-in engine was started'),
+  });
+  expect(list().stderr).not.toContain('built-in');
   expect(cli('--engine', 'built-in', 'ls', '--json')).toBe('[]\n');
   expect(existsSync(builtInFolder(env, ''))).toBe(true);
   cli('remove-engine', '--yes');
@@ -120,7 +150,7 @@ client.disconnect();
 `;
 
 test('its types are complete, and a cluster that loses a master is gone at the end of its block', async () => {
-  writeFileSync(join(project, 'program.mts'), TYPED);
+  write('program.mts', TYPED);
   const types = ['--typeRoots', join(projectDir, 'node_modules/@types'), '--types', 'node'];
   const modules = ['--module', 'nodenext', '--target', 'es2023', '--lib', 'es2023,esnext.disposable'];
   const tsc = join(projectDir, 'node_modules/.bin/tsc');

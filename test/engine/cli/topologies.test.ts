@@ -67,6 +67,15 @@ test('options change what a file says', async () => {
   expect(run).toEqual({ code: 0, stdout: expect.stringMatching(/^[\d.]+:\d+\n$/), stderr: '' });
 });
 
+test('a cluster that is run from a file redirects its clients to the published ports', async () => {
+  const file = join(folder, 'cluster.redis-topology.json');
+  writeFileSync(file, '{ "shape": "cluster", "image": "redis:8.0", "replicasPerMaster": 0 }');
+  const hosts = `const redis = new (require('ioredis').Redis)(process.env.REDIS_URL);
+    redis.cluster('SLOTS').then((all) => console.log(all.map((one) => one[2][0]).join())).then(() => redis.quit());`;
+  const run = await cli('run', '--file', file, '--', process.execPath, '-e', hosts);
+  expect(run).toEqual({ code: 0, stdout: '127.0.0.1,127.0.0.1,127.0.0.1\n', stderr: '' });
+});
+
 test('“down --keep-data” does not stop nodes whose data is only in memory, unless told to', async () => {
   const t = await bed.create(await bed.spec('replication', 'redis:8.0', { persistence: 'none' }));
   const [master] = t.nodes;

@@ -25,7 +25,7 @@ const LIBRARIES: readonly Library[] = [
   {
     reportsAs: /^ioredis/i,
     name: 'connectionName',
-    timeout: 'socketTimeout',
+    timeout: 'commandTimeout, socketTimeout',
     reconnect: "retryStrategy, on('error')",
     master: { sentinel: 'sentinels, name', cluster: 'new Cluster()' },
   },

@@ -107,7 +107,7 @@ function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
     ...program,
     connections: mostConnections,
     perSecond: rateBefore(record, at),
-    refusals: refusals.map(({ node, code, times }) => ({ node, code, times })),
+    refusals: totals(refusals),
   };
   const none = { silentMs: 0, fromMs: 0, ending: undefined };
   if (!worst) return { ...told, ...none, outcome: 'idle', node: undefined };
@@ -118,6 +118,18 @@ function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
   const connected = [...connections.keys()].find((node) => shardOf(node) === worst.shard);
   const ending = still ? 'refused' : connected === undefined ? 'disconnected' : 'silent';
   return { ...told, ...silence, outcome: 'gone', node: still?.node ?? connected, ending };
+}
+
+/** One total for each node and error, the most recent last. */
+function totals(refusals: readonly Refusal[]): Refusal[] {
+  const found = new Map<string, Refusal>();
+  for (const { node, code, times } of refusals) {
+    const key = `${node} ${code}`;
+    const before = found.get(key)?.times ?? 0;
+    found.delete(key);
+    found.set(key, { node, code, times: before + times });
+  }
+  return [...found.values()];
 }
 
 /** A program whose commands were refused this recently is still trying. ms */

@@ -23,6 +23,27 @@ const KINDS = {
   /** The usual mistake: it was told the master's address once. */
   'ioredis-fixed': () => listening(new Redis({ ...nodes[0], connectionName: kind })),
 
+  /** The usual mistake: a command that was under way is not sent again, and its reply is awaited forever. */
+  'ioredis-stuck': () => withoutResending({}),
+
+  /** The same program after it has followed the advice. */
+  'ioredis-timeout': () => withoutResending({ commandTimeout: 500, socketTimeout: 500 }),
+
+  /** A worker that processes the jobs that the program adds. */
+  bullmq: async () => {
+    const { Queue, Worker } = await import('bullmq');
+    const options = { connectionName: kind, maxRetriesPerRequest: null };
+    const connection = listening(
+      shape === 'cluster'
+        ? new Cluster(nodes, { redisOptions: options })
+        : new Redis({ name: masterName, sentinels, ...options }),
+    );
+    // The tag is in a slot of the first master.
+    const queue = listening(new Queue('{b}', { connection }));
+    listening(new Worker('{b}', async () => {}, { connection }));
+    return { set: (name) => queue.add(name, {}, { removeOnComplete: true }) };
+  },
+
   'node-redis': async () => {
     const client = listening(
       shape === 'cluster'
@@ -40,6 +61,11 @@ const KINDS = {
   /** The usual mistake: nobody listens for errors, so the first one ends the process. */
   'node-redis-unhandled': () => createClient({ socket: nodes[0], name: kind }).connect(),
 };
+
+function withoutResending(more) {
+  const options = { failoverDetector: true, autoResendUnfulfilledCommands: false, ...more };
+  return listening(new Redis({ name: masterName, sentinels, connectionName: kind, ...options }));
+}
 
 function listening(client) {
   client.on('error', () => {

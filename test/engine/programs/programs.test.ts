@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
 import { watchPrograms } from '../../../src/app/programs';
 import { killContainer } from '../../../src/docker/containers';
@@ -12,13 +12,14 @@ import { Timelines } from '../../../src/monitor/timelines';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { connectedPrograms, ProgramObserver } from '../../../src/operations/observe-programs';
+import { cli } from '../cli/command-line';
 import { ensureStockClients } from '../connection-code/client-programs';
 import { CORE } from '../core';
-import { Bed, work } from '../create/bed';
+import { work } from '../create/bed';
+import { layGround } from '../data-safety/ground';
 import { endPrograms, expectSameTimes, startPrograms } from './run-program';
 
-const bed = new Bed();
-afterAll(() => bed.dispose());
+const { bed, create } = layGround();
 endPrograms();
 
 const ALL = { tags: ['all'], timeout: 180_000 };
@@ -29,7 +30,7 @@ test(
   'after a failover, whoever asks the sentinels is served; a fixed address leads to a replica',
   CORE,
   async () => {
-    const t = await bed.create(await bed.spec('sentinel', 'redis:8.0', { replicas: 1 }));
+    const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
     const plan = planFailover(t, undefined);
     if (plan.kind === 'cannot') throw new Error('no failover possible');
     const programs = await startPrograms(t, 'ioredis', 'ioredis-fixed');
@@ -68,7 +69,7 @@ test(
   'a watch ends with the next failure, and the timeline has what it meant for each program',
   ALL,
   async () => {
-    const t = await bed.create(await bed.spec('sentinel', 'valkey/valkey:9.1', { downAfterMs: 1000 }));
+    const t = await create('sentinel', 'valkey/valkey:9.1', { downAfterMs: 1000 });
     const [program] = await startPrograms(t, 'ioredis');
     const { monitor } = bed;
     const timeline = new Timelines(monitor);
@@ -90,22 +91,42 @@ test(
   },
 );
 
+test('the command line reports on programs if it is asked to', ALL, async () => {
+  const t = await create('cluster', 'redis:8.0');
+  await startPrograms(t, 'ioredis');
+  const [first, second] = topologyStructure(t).shards.map(({ master }) => master?.name ?? '');
+  const moved = await cli('reshard', t.name, '--slots', '50', '--to', second ?? '', '--programs', '--json');
+  expect(JSON.parse(moved.stdout).programs).toMatchObject([
+    { name: 'ioredis', outcome: expect.stringMatching(/^(unaffected|back)$/) },
+  ]);
+  await startPrograms(t, 'ioredis-fixed');
+  const { stdout } = await cli('failover', t.name, first ?? '', '--programs');
+  expect(stdout).toContain('ioredis-fixed did not come back.');
+  expect(stdout).toContain('Use a client for clusters.');
+});
+
 /** The programs of each drill: those that should come back, and those with a usual mistake. */
 const JAVASCRIPT = {
   good: ['ioredis', 'node-redis'],
   bad: ['ioredis-fixed', 'node-redis-unhandled'],
 };
 const PYTHON = { good: ['redis-py'], bad: ['redis-py-fixed'] };
+const STUCK = { good: ['ioredis-timeout'], bad: ['ioredis-stuck'] };
+const BULLMQ = { good: ['bullmq'], bad: [] };
 
 describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
   ['sentinel', 'redis:8.6', 'kill', JAVASCRIPT],
   ['sentinel', 'redis:8.0', 'kill', PYTHON],
   ['cluster', 'valkey/valkey:9.1', 'freeze', { ...JAVASCRIPT, bad: ['ioredis-fixed'] }],
   ['cluster', 'redis:7.0', 'kill', JAVASCRIPT],
+  ['cluster', 'redis:8.0', 'kill', PYTHON],
+  ['sentinel', 'valkey/valkey:8.1', 'kill', BULLMQ],
+  ['cluster', 'redis:8.6', 'kill', BULLMQ],
+  ['sentinel', 'redis:8.6', 'freeze', STUCK],
 ])('a drill on %s on %s (%s)', (shape, image, fault, kinds) => {
   test('reports which programs came back, when and where', ALL, async () => {
     const quick = shape === 'sentinel' ? { downAfterMs: 1000 } : { nodeTimeoutMs: 1000 };
-    const t = await bed.create(await bed.spec(shape, image, quick as Partial<Spec>));
+    const t = await create(shape, image, quick as Partial<Spec>);
     if (kinds === PYTHON) await ensureStockClients();
     const good = await startPrograms(t, ...kinds.good);
     const bad = await startPrograms(t, ...kinds.bad);
@@ -116,6 +137,10 @@ describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
       expectSameTimes(program, named(programs, program.name), at);
     }
     for (const { name } of bad) expect(named(programs, name)?.outcome, name).toBe('gone');
+    for (const { refusals } of programs ?? [])
+      expect(new Set(refusals.map(({ node, code }) => node + code)).size).toBe(refusals.length);
+    if (kinds === BULLMQ) expect(named(programs, `bull:${btoa('{b}')}`)?.outcome).toBe('back');
+    if (kinds === STUCK) expect(named(programs, 'ioredis-stuck')?.ending).toBe('silent');
     // The unhandled error has ended it.
     if (kinds === JAVASCRIPT) expect(named(programs, 'node-redis-unhandled')?.ending).toBe('disconnected');
   });

@@ -29,18 +29,26 @@ export async function observingPrograms<T>(
   const observer = new ProgramObserver(app.monitor, topology.id, { slotsMove });
   await observer.start();
   const at = Date.now();
+  const keep = (programs: ProgramsReport['programs']) =>
+    record(app, topology, { at, cause, shape: topology.shape, programs });
+  if (!onPrograms)
+    return act().finally(() => {
+      observer
+        .settled(at, NEVER)
+        .then(keep)
+        .catch((error: unknown) => app.log.warn(`programs of ${topology.name}: ${errorMessage(error)}`))
+        .finally(() => observer.stop());
+    });
   try {
-    return await act();
+    const result = await act();
+    const programs = await observer.settled(at, signal, step);
+    // If the wait was canceled, programs that are about to come back would count as gone.
+    if (signal.aborted) return result;
+    keep(programs);
+    onPrograms(programs);
+    return result;
   } finally {
-    const settled = onPrograms ? observer.settled(at, signal, step) : observer.settled(at, NEVER);
-    const reported = settled
-      .then((programs) => {
-        record(app, topology, { at, cause, shape: topology.shape, programs });
-        onPrograms?.(programs);
-      })
-      .catch((error: unknown) => app.log.warn(`programs of ${topology.name}: ${errorMessage(error)}`))
-      .finally(() => observer.stop());
-    if (onPrograms) await reported;
+    observer.stop();
   }
 }
 

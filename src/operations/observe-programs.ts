@@ -19,8 +19,11 @@ import { Connections } from '../redis/connection-pool';
 /** Time between two looks at a node, ms. */
 const EVERY_MS = 250;
 
-/** How long the first look may take, ms. */
-const FIRST_MS = 500;
+/**
+ * How long the first look may take, ms. Programs that it misses count as idle, but a node that is known to be silent must
+ * not delay the promotion of its replica.
+ */
+const FIRST_MS = { allRespond: 3000, otherwise: 500 };
 
 /** A program that has not been served for this long may be away. ms */
 const AWAY_MS = 1000;
@@ -143,7 +146,9 @@ export class ProgramObserver {
           [...(master ? [master] : []), ...replicas].map(({ name }) => [name, i] as const),
         ),
       );
-    await Promise.race([this.#round(), sleep(FIRST_MS, undefined, { ref: false })]);
+    const isSilent = topology?.nodes.some(({ answer }) => answer.kind === 'unreachable');
+    const limitMs = isSilent ? FIRST_MS.otherwise : FIRST_MS.allRespond;
+    await Promise.race([this.#round(), sleep(limitMs, undefined, { ref: false })]);
   }
 
   /** What happened to the programs since an event (ms since 1970). */

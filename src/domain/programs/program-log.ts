@@ -211,8 +211,9 @@ function whatItDid(
   const { blocked, command, idleSeconds, commands } = client;
   if (blocked) return 'served';
   if (UPKEEP.test(command)) return undefined;
-  // The first look at a node has nothing to compare with.
-  if (!counts) return idleSeconds === 0 ? 'served' : undefined;
+  // The first look at a node has nothing to compare with. Servers subtract whole seconds, so a connection that was used a
+  // millisecond ago has been idle for one if a new second has just begun.
+  if (!counts) return idleSeconds <= 1 ? 'served' : undefined;
   const { done, refused } = counts;
   if (commands !== undefined && earlier?.commands !== undefined) {
     // After a node did not respond for a while, the commands may be from before that.

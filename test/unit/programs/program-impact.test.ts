@@ -235,3 +235,13 @@ test('a stored impact is recognized, anything else is not', () => {
   ])
     expect(isProgramImpact(wrong)).toBe(false);
 });
+
+test('a program is not idle just because a new second began before the first look', () => {
+  const log = observe({
+    a: (ms) =>
+      ms < 0
+        ? undefined
+        : { clients: [client({ commands: sent(ms), idleSeconds: ms === 0 ? 1 : 0 })], sets: [sent(ms), 0] },
+  });
+  expect(impactsOf(log)).toMatchObject([{ outcome: 'unaffected' }]);
+});

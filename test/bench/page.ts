@@ -125,7 +125,8 @@ async function watching(page: Page, messages: readonly ToPage[]): Promise<number
   const began = performance.now();
   const before = await seconds();
   for (const message of messages) {
-    await page.evaluate((m) => window.postMessage(m, '*'), message);
+    // As JSON, which is how VS Code passes it on. Playwright would rebuild an object value by value, in the page's process.
+    await page.evaluate((json) => window.postMessage(JSON.parse(json), '*'), JSON.stringify(message));
     await sleep(1000);
   }
   const share = ((await seconds()) - before) / ((performance.now() - began) / 1000);

@@ -245,7 +245,7 @@ function explainLostManagers(error: unknown): never {
   throw new Failure(text('Topologies cannot be changed while the Swarm has no working manager'), {
     why,
     next: text(
-      'Their servers keep running. Bring the manager back, then try again. With three managers, one may fail.',
+      'Their servers keep running. Bring the manager back, then try again. A Swarm with three managers survives the loss of one.',
     ),
     remedies: ['retry'],
     cause: error,

@@ -167,7 +167,8 @@ export function lagBytes(node: NodeSnapshot, snapshot: TopologySnapshot): number
   );
 }
 
-function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+/** The responding master at the top of a node's chain of replicas, or the node itself if it is one. */
+export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   let at: NodeSnapshot | undefined = node;
   for (let hops = 0; at && hops < snapshot.nodes.length; hops++) {
     if (observedRole(at) === 'master') return at;

@@ -232,7 +232,7 @@ function crowding(snapshot: TopologySnapshot, master: NodeSnapshot, chosen: Node
   const needed = majorityOf(before.length);
   if (vitalMachines(before, needed).length > 0) return [];
   return vitalMachines(after, needed).map((machine) =>
-    text('Afterwards, so many masters are on {0} that the cluster stops if it fails', machine),
+    text('Afterwards, so many masters are on {0} that the cluster stops if that machine fails', machine),
   );
 }
 

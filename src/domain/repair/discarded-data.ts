@@ -1,9 +1,9 @@
 import { formatCount } from '../format';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { text } from '../text';
-import { keysOf, masterOf, observedRole } from '../topology';
+import { type Text, text } from '../text';
+import { keysOf, observedRole, rootMaster, topologyStructure } from '../topology';
 import type { Repair } from './repair';
-import { type NoRepair, noRepair, type Planned, type RepairPlan } from './repair-plan';
+import { type NoRepair, noRepair, type Planned, type RepairPlan, type RepairStep } from './repair-plan';
 
 /** A node, and the master whose data it will copy. */
 interface Link {
@@ -18,28 +18,47 @@ interface Link {
  *   plan, which checks this again before each step, and names the replicas that will have fewer keys
  */
 export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Planned {
-  const refusal = refusalOf(plan.repair, snapshot);
+  const atRisk = (steps: readonly RepairStep[], now: TopologySnapshot) =>
+    linksMadeBy(plan.repair, steps, now).filter(mayHaveOwnKeys);
+  const links = atRisk(plan.steps, snapshot);
+  const refusal = refusalOf(links);
   if (refusal) return refusal;
-  const losses = linksAtRisk(plan.repair, snapshot)
-    .filter(({ node, master }) => keysOf(node) > keysOf(master))
-    .map(({ node, master }) =>
-      text(
-        '{0} discards its data (keys: {1}) and copies that of {2} (keys: {3})',
-        node.name,
-        formatCount(keysOf(node)),
-        master.name,
-        formatCount(keysOf(master)),
-      ),
-    );
-  const steps = plan.steps.map((step) => ({
-    ...step,
-    unless: (now: TopologySnapshot) => step.unless?.(now) ?? refusalOf(plan.repair, now)?.why,
-  }));
-  return { ...plan, steps, givesUp: [...plan.givesUp, ...losses] };
+  const losing = links.filter(({ node, master }) => keysOf(node) > keysOf(master));
+  return {
+    ...plan,
+    steps: plan.steps.map((step) => ({
+      ...step,
+      unless: (now) => step.unless?.(now) ?? refusalOf(atRisk([step], now))?.why,
+    })),
+    givesUp: [...plan.givesUp, ...losing.map(lossOf), ...unknownLosses(plan.repair, snapshot)],
+    discards: losing.map(({ node }) => node.id),
+  };
 }
 
-function refusalOf(repair: Repair, snapshot: TopologySnapshot): NoRepair | undefined {
-  for (const { node, master } of linksAtRisk(repair, snapshot)) {
+const lossOf = ({ node, master }: Link): Text =>
+  text(
+    '{0} discards its data (keys: {1}) and copies that of {2} (keys: {3})',
+    node.name,
+    formatCount(keysOf(node)),
+    master.name,
+    formatCount(keysOf(master)),
+  );
+
+/** A node that is cut off from its network is not asked, so nobody knows whether it has keys. */
+function unknownLosses(repair: Repair, snapshot: TopologySnapshot): Text[] {
+  if (repair.kind !== 'joinNetwork') return [];
+  return topologyStructure(snapshot).shards.flatMap(({ master, replicas }) => {
+    if (!master || keysOf(master) > 0) return [];
+    return replicas
+      .filter(({ id, answer }) => repair.nodes.includes(id) && answer.kind !== 'data')
+      .map(({ name }) =>
+        text('Any data on {0} is discarded, because its master {1} has no keys', name, master.name),
+      );
+  });
+}
+
+function refusalOf(links: readonly Link[]): NoRepair | undefined {
+  for (const { node, master } of links) {
     if (node.answer.kind !== 'data') return noRepair(text('{0} is not responding', node.name));
     if (master.answer.kind !== 'data') return noRepair(text('{0} is not responding', master.name));
     if (observedRole(node) === 'master')
@@ -60,15 +79,12 @@ function refusalOf(repair: Repair, snapshot: TopologySnapshot): NoRepair | undef
   return undefined;
 }
 
-const linksAtRisk = (repair: Repair, snapshot: TopologySnapshot): Link[] =>
-  linksMadeBy(repair, snapshot).filter(mayHaveOwnKeys);
-
-/** The replication links that a repair creates or restores. */
-function linksMadeBy(repair: Repair, snapshot: TopologySnapshot): Link[] {
+/** The replication links that these steps of a repair create or restore. */
+function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: TopologySnapshot): Link[] {
   switch (repair.kind) {
     case 'repoint': {
       const master = snapshot.nodes.find(({ id }) => id === repair.master);
-      const nodes = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
+      const nodes = snapshot.nodes.filter(({ id }) => steps.some(({ node }) => node.id === id));
       return master ? nodes.map((node) => ({ node, master })) : [];
     }
     case 'setMasterPassword':
@@ -76,8 +92,8 @@ function linksMadeBy(repair: Repair, snapshot: TopologySnapshot): Link[] {
     case 'reintroduceNodes':
     case 'correctAnnouncement':
       return snapshot.nodes.flatMap((node) => {
-        const master = masterOf(node, snapshot);
-        if (master?.answer.kind !== 'data') return [];
+        const master = rootMaster(node, snapshot);
+        if (!master || master === node) return [];
         return repair.nodes.includes(node.id) || repair.nodes.includes(master.id) ? [{ node, master }] : [];
       });
     default:

@@ -15,6 +15,8 @@ export interface RepairPlan {
   readonly steps: readonly RepairStep[];
   /** What it gives up or costs, one sentence each. */
   readonly givesUp: readonly Text[];
+  /** Ids of the replicas that will have fewer keys afterwards. */
+  readonly discards?: readonly string[];
 }
 
 /** Refused, because the evidence does not clearly show what would be right. */

@@ -248,10 +248,15 @@ export async function checkFindingResolved(
   await waitForCondition(gone, look, signal);
 }
 
-/** The current plan that matches what the user agreed to: the same commands for the same nodes in the same order. */
+/**
+ * The current plan that matches what the user agreed to: the same commands for the same nodes in the same order, and no
+ * further loss.
+ */
 function findSamePlan(agreed: RepairPlan, now: Planned): RepairPlan | undefined {
   const ways = now.kind === 'choose' ? now.ways.map((w) => w.plan) : now.kind === 'repair' ? [now] : [];
-  return ways.find((way) => wording(way) === wording(agreed));
+  const losesNoMore = ({ discards = [] }: RepairPlan) =>
+    discards.every((id) => agreed.discards?.includes(id));
+  return ways.find((way) => wording(way) === wording(agreed) && losesNoMore(way));
 }
 
 const wording = ({ steps }: RepairPlan): string =>

@@ -70,3 +70,13 @@ test('a second master that accepts a write after the repair was planned stays ma
   await expect(runRepair(mender, t.id, plan, late)).rejects.toThrow('is itself a master');
   expect(await bed.run(second, 'GET', 'late')).toBe('v');
 });
+
+test('a loss that the confirmed plan did not mention stops the repair', async () => {
+  const { t, master, replica } = await emptyMaster(ELSEWHERE);
+  await put(master, 100);
+  const plan = agreed(
+    await mender.plan(t.id, { kind: 'repoint', replicas: [replica.id], master: master.id }),
+  );
+  await bed.run(master, 'DEL', 'k:0');
+  await expect(runRepair(mender, t.id, plan, work())).rejects.toThrow('has changed since the plan was shown');
+});

@@ -56,7 +56,7 @@ test('most masters are on one machine: one of them fails over to another machine
 });
 
 test.each([
-  ['abbcca', ['Afterwards, so many masters are on b that the cluster stops if it fails']],
+  ['abbcca', ['Afterwards, so many masters are on b that the cluster stops if that machine fails']],
   ['adbcca', []],
   ['aaaaaa', []],
 ])('a failover warns only if it makes a machine vital (%s)', (machines, warnings) => {

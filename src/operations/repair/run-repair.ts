@@ -27,6 +27,7 @@ import { runFailover } from '../failover/run-failover';
 import { startNodes, unpauseNodes } from '../lifecycle';
 import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
+import { explained } from '../node-handle';
 import { renewCertificate } from '../tls/topology-certificates';
 import { NotYet, rest, waitUntil } from '../wait';
 import { recreateNode } from './recreate-node';
@@ -56,7 +57,11 @@ export async function runRepair(
       throwIfCancelled(operation.signal);
       operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
       await one(context, topologyId, step, operation).catch((error: unknown) => {
-        throw midway(error, i, plan.steps.length);
+        throw midway(
+          explained(text('The repair failed on {0}', step.node.name), error),
+          i,
+          plan.steps.length,
+        );
       });
     }
   } finally {

@@ -22,10 +22,8 @@ export class Handover {
   /** Picks the replica from the list offered. */
   async chooseReplica(): Promise<void> {
     const { quickInput } = this.#me.workbench;
-    await quickInput.row(this.#to.name).first().waitFor();
-    expect(await quickInput.input.getAttribute('placeholder')).toBe(
-      `Select the replica of ${this.#from.name} to promote`,
-    );
+    // The list of masters, which may still be open, names the replica too.
+    await quickInput.widget.getByPlaceholder(`Select the replica of ${this.#from.name} to promote`).waitFor();
     await quickInput.choose(this.#to.name);
   }
 

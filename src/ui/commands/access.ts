@@ -33,6 +33,7 @@ import { firstFolder, writeChosenFile } from './chosen-files';
 import { inform, offerPassword } from './inform';
 import { pickDiscoveredNodes, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /**
  * Copies code that connects a client to a topology. The code reads the password from the environment instead of
@@ -60,8 +61,7 @@ export const copyConnectionCode: Command = async (from, args) => {
 
 async function chooseClient(): Promise<Client> {
   const items = CLIENTS.map((client) => ({ label: client.name, client }));
-  const picked = await window.showQuickPick(items, { placeHolder: t('Select a client library') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Select a client library') });
   return picked.client;
 }
 
@@ -76,8 +76,7 @@ async function choosePlace(topology: TopologySnapshot, machine: string | undefin
       place: 'containers',
     },
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('Where does the client run?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Where does the client run?') });
   return picked.place;
 }
 
@@ -138,8 +137,7 @@ async function chooseUser({ shape }: TopologySnapshot): Promise<UserName> {
     .map((user) => ({ label: user, description: purpose(user), user }))
     // The applications' user first: it is wanted most often.
     .sort((a, b) => Number(b.user === 'app') - Number(a.user === 'app'));
-  const picked = await window.showQuickPick(items, { placeHolder: t('Select a user') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Select a user') });
   return picked.user;
 }
 
@@ -240,8 +238,7 @@ export const chooseClientPlace: Command = async (from, args) => {
     item('host', t('On this machine'), t('Nodes redirect clients to 127.0.0.1 and their published ports.')),
     item('containers', t('In containers'), t('Nodes redirect clients to the addresses of their containers.')),
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('Where do your clients run?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Where do your clients run?') });
   if (topology.origin === 'discovered') await confirmChange(topology, picked.place);
   const title = t('Updating the endpoints of {0}', topology.name);
   const forgetful = await withNotificationProgress(context.log, title, true, (operation) =>
@@ -304,8 +301,7 @@ async function wantsPassword(): Promise<boolean> {
       with: true,
     },
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('Include the password?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Include the password?') });
   return picked.with;
 }
 

@@ -27,6 +27,7 @@ import { confirmDeletion } from './confirm';
 import { inform, newPasswordNote, offerPassword } from './inform';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /** Saves a topology's current data under a name. */
 export const saveDataCommand: Command = async (from, args) => {
@@ -262,11 +263,10 @@ async function chooseRestoreTarget(
       : []),
     ...others.map((target) => item(target, '')),
   ];
-  const chosen = await window.showQuickPick(items, {
+  const chosen = await quickPick(items, {
     placeHolder: t('Where do you want to restore "{0}"?', backup.name),
     matchOnDescription: true,
   });
-  if (!chosen) throw new Cancelled();
   return chosen.target;
 }
 

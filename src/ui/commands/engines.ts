@@ -17,6 +17,7 @@ import { t } from '../localize';
 import { settings } from '../settings';
 import { selectedFirst, selectedRow } from '../tree/selection';
 import { withViewProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /** Asks for the Docker engine: a context of the docker command, or an address. Changing the setting reconnects. */
 export const chooseContext: Command = async ({ monitor }) => {
@@ -132,8 +133,7 @@ async function pick(sessions: CommandContext['sessions']): Promise<string> {
     asked === undefined ? [] : [{ label: name, description: asked === name ? '' : asked, asked }],
   );
   if (items.length === 0) throw new Failure(text('No additional engine is shown.'));
-  const chosen = await window.showQuickPick(items, { placeHolder: t('Select an engine to hide') });
-  if (!chosen) throw new Cancelled();
+  const chosen = await quickPick(items, { placeHolder: t('Select an engine to hide') });
   return chosen.asked;
 }
 

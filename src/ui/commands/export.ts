@@ -9,6 +9,7 @@ import { localize, t } from '../localize';
 import { firstFolder, hasPermissions, placeOf, writeNewFolder } from './chosen-files';
 import { pickTopology } from './pick';
 import { withViewProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /** Exports a topology as files that recreate it without this extension. */
 export const exportTopology: Command = async (from, args) => {
@@ -47,8 +48,7 @@ async function chooseForm(): Promise<ExportForm> {
       form: 'script',
     },
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('Select an export format') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Select an export format') });
   return picked.form;
 }
 
@@ -68,8 +68,7 @@ async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
       with: true,
     },
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('Include the password?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Include the password?') });
   return picked.with;
 }
 

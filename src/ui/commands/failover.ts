@@ -20,6 +20,7 @@ import { localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /**
  * Fails over to a replica; invoked on a topology, a master or a replica. If the master is lost, it offers to promote a
@@ -77,8 +78,7 @@ async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
     description: shard.replicas.map((r) => r.name).join(', '),
     shard,
   }));
-  const picked = await window.showQuickPick(items, { placeHolder: t('Select a master to fail over') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Select a master to fail over') });
   return picked.shard;
 }
 
@@ -89,8 +89,7 @@ async function chooseReplica(master: string, able: readonly Candidate[]): Promis
     candidate,
   }));
   const placeHolder = t('Select the replica of {0} to promote', master);
-  const picked = await window.showQuickPick(items, { placeHolder, matchOnDescription: true });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder, matchOnDescription: true });
   if (picked.candidate.unfit) throw new Failure(picked.candidate.unfit);
   return picked.candidate;
 }
@@ -113,8 +112,7 @@ async function choosePromotion(
     description: t('missing {0} that another replica has', formatBytes(promotion.behindBytes)),
     promotion,
   }));
-  const picked = await window.showQuickPick(items, { placeHolder: localize(plan.why) });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: localize(plan.why) });
   return picked.promotion;
 }
 

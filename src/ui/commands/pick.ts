@@ -19,6 +19,7 @@ import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst, selectedRow } from '../tree/selection';
+import { quickPick } from './quick-pick';
 
 /** What a command acts on, with the context of its engine, which may not be the one that the command started with. */
 interface PickedTopology {
@@ -62,11 +63,10 @@ export async function pickTopology(
     detail: localize(topologyHealth(topology).sentence),
     topology,
   }));
-  const chosen = await window.showQuickPick(items, {
+  const chosen = await quickPick(items, {
     placeHolder: localize(which),
     matchOnDescription: true,
   });
-  if (!chosen) throw new Cancelled();
   return { context: from.at(chosen.topology.id), topology: chosen.topology };
 }
 
@@ -175,8 +175,7 @@ export async function chooseEngine(from: CommandContext, args: readonly unknown[
     const trouble = engine.kind === 'unavailable' ? localize(engine.failure.what) : '';
     return { label: session.name || t('the current engine'), description: trouble, session };
   });
-  const chosen = await window.showQuickPick(items, { placeHolder: t('Select a Docker engine') });
-  if (!chosen) throw new Cancelled();
+  const chosen = await quickPick(items, { placeHolder: t('Select a Docker engine') });
   return from.at(chosen.session.id);
 }
 
@@ -199,8 +198,7 @@ export async function chooseMigration(
     label: sessions.of(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
     topologyId,
   }));
-  const chosen = await window.showQuickPick(items, { placeHolder: localize(which) });
-  if (!chosen) throw new Cancelled();
+  const chosen = await quickPick(items, { placeHolder: localize(which) });
   return chosen.topologyId;
 }
 

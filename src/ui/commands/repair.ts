@@ -21,6 +21,7 @@ import { confirmPlan } from './confirm';
 import { inform, offerCommand } from './inform';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /**
  * Shows both values of a key that two nodes hold, and asks which to keep. If the user does not choose, both are kept.
@@ -168,8 +169,7 @@ async function chooseFinding(
     detail: localize(repairText(finding.remedy.repair, nodes)),
     finding,
   }));
-  const picked = await window.showQuickPick(items, { placeHolder: t('Select what to repair') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Select what to repair') });
   return picked.finding;
 }
 
@@ -183,7 +183,6 @@ async function choosePlan(planned: Planned): Promise<RepairPlan> {
     });
   }
   const items = planned.ways.map(({ label, plan }) => ({ label: localize(label), plan }));
-  const picked = await window.showQuickPick(items, { placeHolder: localize(planned.question) });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: localize(planned.question) });
   return picked.plan;
 }

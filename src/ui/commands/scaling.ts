@@ -18,6 +18,7 @@ import { confirmPlan } from './confirm';
 import { rebalanceOnto } from './migration';
 import { pickNodes, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /** Adds a replica to a master. If the command was invoked on a topology with several masters, the user picks one. */
 export const addReplicaCommand: Command = async (from, args) => {
@@ -47,11 +48,10 @@ async function chooseMaster(topology: TopologySnapshot): Promise<NodeSnapshot> {
     detail: replicas.length === 1 ? t('1 replica') : t('{0} replicas', replicas.length),
     master,
   }));
-  const picked = await window.showQuickPick(items, {
+  const picked = await quickPick(items, {
     title: t('Add Replica to {0}', topology.name),
     placeHolder: t('Select the master to replicate'),
   });
-  if (!picked) throw new Cancelled();
   return picked.master;
 }
 
@@ -81,11 +81,10 @@ async function askQuorum(topology: TopologySnapshot): Promise<number> {
     detail: quorumRemarks(sentinels, quorum).map(localize).join('. '),
     quorum,
   }));
-  const picked = await window.showQuickPick(items, {
+  const picked = await quickPick(items, {
     title: t('Add Sentinel to {0}', topology.name),
     placeHolder: t('How many sentinels must agree that the master is down?'),
   });
-  if (!picked) throw new Cancelled();
   return picked.quorum;
 }
 
@@ -102,11 +101,10 @@ export const addSentinelsCommand: Command = async (from, args) => {
     detail: quorumRemarks(count, majorityOf(count)).map(localize).join('. '),
     count,
   }));
-  const picked = await window.showQuickPick(items, {
+  const picked = await quickPick(items, {
     title: t('Convert {0} to Sentinel', topology.name),
     placeHolder: t('How many sentinels do you want to add?'),
   });
-  if (!picked) throw new Cancelled();
   const { count } = picked;
   await carryOutAddition(
     context,
@@ -145,11 +143,10 @@ async function askReplicas({ spec, name }: TopologySnapshot): Promise<number> {
     count,
   }));
   const title = t('Add Shard to {0}', name);
-  const picked = await window.showQuickPick(items, {
+  const picked = await quickPick(items, {
     title,
     placeHolder: t('How many replicas should the new master have?'),
   });
-  if (!picked) throw new Cancelled();
   return picked.count;
 }
 
@@ -166,8 +163,7 @@ async function askRebalance(): Promise<boolean> {
       rebalance: false,
     },
   ];
-  const picked = await window.showQuickPick(items, { placeHolder: t('What about its slots?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('What about its slots?') });
   return picked.rebalance;
 }
 
@@ -214,11 +210,10 @@ async function chooseWay(plans: readonly RemovalPlan[], name: string): Promise<R
   if (!first) throw new Failure(text('Node {0} no longer exists.', name));
   if (more.length === 0) return first;
   const items = plans.map((plan) => ({ label: label(plan), detail: localize(meaning(plan)), plan }));
-  const picked = await window.showQuickPick(items, {
+  const picked = await quickPick(items, {
     title: t('Remove {0}', name),
     placeHolder: t('This node is a master. What do you want to do with its slots?'),
   });
-  if (!picked) throw new Cancelled();
   return picked.plan;
 }
 

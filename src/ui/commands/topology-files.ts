@@ -20,6 +20,7 @@ import { confirmStop } from './confirm';
 import { inform, newPasswordNote, offerPassword } from './inform';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
 interface TopologyFile {
@@ -70,8 +71,7 @@ async function pick(): Promise<Uri> {
   }
   if (more.length === 0) return only;
   const items = files.map((uri) => ({ label: workspace.asRelativePath(uri), uri }));
-  const picked = await window.showQuickPick(items, { placeHolder: t('Which topology file?') });
-  if (!picked) throw new Cancelled();
+  const picked = await quickPick(items, { placeHolder: t('Which topology file?') });
   return picked.uri;
 }
 

@@ -25,6 +25,9 @@ const DATABASES = 1024;
 /** What a server says if another has its port: on the built-in engine, all containers share this machine's. */
 const PORT_TAKEN = /address already in use.*failed listening on port/is;
 
+/** Until a server has logged this, whoever answers on its port may be another one, with other data. */
+const READY = /ready to accept connections/i;
+
 /** A temporary server that has loaded a snapshot, for reading from. It ends when our process does. */
 export interface LoadedServer {
   readonly connection: NodeConnection;
@@ -88,6 +91,7 @@ async function loadShard(
       text('Loading the backup of {0}', shard.node),
       async () => {
         if (helper.hasEnded()) throw notLoaded(image, shard, helper.words());
+        if (!READY.test(helper.words())) return new NotYet(`${shard.node}: still loading`);
         try {
           return loadedKeys(String(await connection.run(['INFO'])), shard);
         } catch (error) {

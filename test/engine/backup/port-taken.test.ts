@@ -1,0 +1,35 @@
+import { expect, test, vi } from 'vitest';
+import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
+import { restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { work } from '../create/bed';
+import { layGround } from '../data-safety/ground';
+import { headOf } from '../data-safety/shards';
+
+/** The ports that temporary servers try first. */
+const ports = vi.hoisted((): number[] => []);
+vi.mock('node:crypto', async (original) => {
+  const crypto = await original<typeof import('node:crypto')>();
+  const randomInt = (...range: [number, number]) =>
+    (range[0] === 10_000 && ports.pop()) || crypto.randomInt(...range);
+  return { ...crypto, randomInt };
+});
+
+const { bed, create, keepsAll, put } = layGround();
+
+/** On the built-in engine, all containers share this machine's ports. */
+test('another server on the port of the temporary one is not mistaken for the backup', async () => {
+  const t = await create('replication', 'redis:8.0');
+  const stranger = headOf(await create('replication', 'redis:8.0', { replicas: 1 }));
+  await put(headOf(t), 100);
+  const backup = await createBackup(bed.monitor, t.id, t.name, work());
+  // The temporary server exits within milliseconds, so one attempt would seldom reach the stranger.
+  const attempts = 30;
+  ports.push(...Array(attempts).fill(stranger.port));
+  await bed.run(stranger, 'CONFIG', 'RESETSTAT');
+
+  expect(await restoreBackup(bed.monitor, backup, t.id, work())).toEqual({ keys: 100, expired: 0 });
+  expect(ports.length).toBeLessThan(attempts);
+  expect(await bed.run(stranger, 'INFO', 'commandstats')).not.toContain('cmdstat_auth');
+  await keepsAll(t);
+  await deleteBackup(await bed.engine(), backup.id);
+});

@@ -17,8 +17,10 @@ export function backupNameProblem(name: string, taken: readonly string[]): Text 
  * The name of the backup that keeps a topology's data while a restore replaces it. The backup is removed afterwards,
  * but stays if the window crashes. @param now ms since 1970
  */
-export const nameBeforeRestore = (topology: string, now: number): string =>
-  `${topology.slice(0, 60)} before ${new Date(now).toISOString().slice(0, 19).replace('T', ' ')}`;
+export function nameBeforeRestore(topology: string, now: number, backups: readonly Backup[]): string {
+  const time = new Date(now).toISOString().slice(0, 19).replace('T', ' ');
+  return suggestedBackupName(`${topology.slice(0, 60)} before ${time}`, backups);
+}
 
 /** An unused backup name: the topology's own, with a number appended if taken. */
 export function suggestedBackupName(topology: string, backups: readonly Backup[]): string {

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Engine } from '../../docker/engine';
+import { listBackups } from '../../docker/volumes';
 import { type Backup, nameBeforeRestore, totalKeys } from '../../domain/backup';
 import { errorMessage, Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
@@ -133,11 +134,11 @@ async function withSafetyBackup(
   act: () => Promise<unknown>,
 ): Promise<void> {
   const { keys, functions } = await contentsOf(to.doors);
-  const before =
-    keys === 0 && !functions
-      ? undefined
-      : await createBackup(monitor, topology.id, nameBeforeRestore(topology.name, monitor.now()), operation);
   const engine = await monitor.connect();
+  const { saved } = await listBackups(engine, operation.signal);
+  const name = nameBeforeRestore(topology.name, monitor.now(), saved);
+  const before =
+    keys === 0 && !functions ? undefined : await createBackup(monitor, topology.id, name, operation);
   try {
     await act();
   } catch (error) {

@@ -74,9 +74,14 @@ describe('the name of saved data', () => {
   test('may be in any script', () => expect(backupNameProblem('升级前, 3rd try', ['taken'])).toBeUndefined());
 
   test('is never too long for what is kept while other data is restored', () => {
-    const name = nameBeforeRestore('x'.repeat(90), saved.at);
+    const name = nameBeforeRestore('x'.repeat(90), saved.at, []);
     expect(name).toContain(' before 2026-11-22 ');
     expect(backupNameProblem(name, [])).toBeUndefined();
+  });
+
+  test('is free for a restore that follows an interrupted one within a second', () => {
+    const name = nameBeforeRestore('shop', saved.at, []);
+    expect(nameBeforeRestore('shop', saved.at, [{ ...saved, name }])).toBe(`${name}-2`);
   });
 
   test('is suggested so that it is free', () => {

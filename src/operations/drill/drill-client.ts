@@ -8,6 +8,7 @@ import {
 import { errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { monitoredName } from '../../domain/node-health';
+import { OWN_CLIENT_NAME, parseClientList } from '../../domain/parse/client-list';
 import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { keySlot } from '../../domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -247,6 +248,19 @@ const AT_A_TIME = 1000;
 const ANSWER_MS = 20_000;
 
 /**
+ * Closes the server's end of the connections that writers have given up. The kernel keeps resending a write that was
+ * under way when the network was cut, even after its process has died, and it could arrive after the keys were deleted.
+ */
+async function disconnectWriters(master: NodeConnection): Promise<void> {
+  // A server that refuses these commands may keep that one key until it expires.
+  const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], ANSWER_MS);
+  const kills = (typeof list === 'string' ? parseClientList(list) : [])
+    .filter(({ name, command }) => name === OWN_CLIENT_NAME && command === 'set')
+    .map(({ id }) => ['CLIENT', 'KILL', 'ID', id.slice(0, id.indexOf(' '))]);
+  if (kills.length > 0) await master.batch(kills, ANSWER_MS);
+}
+
+/**
  * Reads back every acknowledged write as a client would, and deletes the keys.
  * @returns how many are missing or have another value, and the master's name; undefined when they could not be read
  */
@@ -258,6 +272,7 @@ export async function verifyWrites(
   try {
     const master = await writer.search();
     const connection = connections.to(master.id, master.name);
+    await disconnectWriters(connection);
     let lost = 0;
     for (let from = 0; from < writer.acknowledged; from += AT_A_TIME) {
       const count = Math.min(AT_A_TIME, writer.acknowledged - from);
@@ -291,6 +306,7 @@ export async function removeKeys(
   connections: ClientConnections,
 ): Promise<void> {
   const master = await searchFor(topology, prefix, connections)();
+  await disconnectWriters(connections.to(master.id, master.name));
   for (let from = 0; ; from += AT_A_TIME) {
     const keys = Array.from({ length: AT_A_TIME }, (_, i) => keyOf(prefix, from + i));
     if ((await connections.run(master, ['DEL', ...keys], ANSWER_MS)) === 0) return;

@@ -14,6 +14,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../src/domain/spec';
 import { topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
+import { ClientConnections, removeKeys } from '../../../src/operations/drill/drill-client';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { CORE } from '../core';
 import { Bed, work } from '../create/bed';
@@ -176,6 +177,20 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
   expect(result.masterAfter).not.toBe(master.name);
   expect(await settings()).toEqual(before);
   expect(await bed.run(master, 'INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
+  await expectWell(t);
+});
+
+test('a write that is still under way cannot arrive after the keys of a drill were deleted', async () => {
+  const t = await create('replication', 'redis:8.0');
+  const master = masterOf(t);
+  const writer = new ClientConnections(bed.monitor, true);
+  const cleaner = new ClientConnections(bed.monitor, true);
+  const id = String(await writer.run(master, ['CLIENT', 'ID'], 5000));
+  await writer.run(master, ['SET', 'drill:0', '0'], 5000);
+  await removeKeys(t, 'drill', cleaner);
+  expect(await bed.run(master, 'CLIENT', 'LIST', 'ID', id)).toBe('');
+  writer.close();
+  cleaner.close();
   await expectWell(t);
 });
 

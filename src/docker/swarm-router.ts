@@ -12,6 +12,9 @@ import { type Call, GET, type Machine } from './swarm-machines';
 /** How long a machine may take to answer a question that concerns all of them, ms. */
 const ANSWERS_WITHIN_MS = 10_000;
 
+/** How long a machine may take to report a removed container, ms. After a manager's restart it must reconnect first. */
+const DETACHED_WITHIN_MS = 25_000;
+
 interface Reply<T> {
   readonly machine: Machine;
   readonly answer: T;
@@ -212,7 +215,7 @@ export class Router {
   /** Removes an overlay network. Managers list it for a moment after they have replied. */
   async #removeNetwork(call: Call): Promise<void> {
     const { path, abortSignal } = call;
-    await this.#askAny(call);
+    await this.#askWhenDetached(call);
     const managers = this.machines.filter(({ isManager }) => isManager);
     for (;;) {
       try {
@@ -222,6 +225,19 @@ export class Router {
         throw error;
       }
       await sleep(20, undefined, { signal: abortSignal });
+    }
+  }
+
+  /** A container's attachment to a network is a task, which the managers keep until its machine reports that it has ended. */
+  async #askWhenDetached(call: Call): Promise<unknown> {
+    const deadline = performance.now() + DETACHED_WITHIN_MS;
+    for (;;) {
+      try {
+        return await this.#askAny(call);
+      } catch (error) {
+        if (!engineWords(error).includes('is in use by task') || performance.now() > deadline) throw error;
+      }
+      await sleep(250, undefined, { signal: call.abortSignal });
     }
   }
 

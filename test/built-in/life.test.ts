@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -31,18 +31,18 @@ const temporary = (name: string) => mkdtempSync(join(tmpdir(), `built-in-${name}
 
 /**
  * Starts the engine without any rights. Node and the program are copied, since others may not be allowed into the
- * folders where these are: npm's own Node, as the one that runs the tests may need libraries beside it.
+ * folders where these are. So are the libraries that come with Node, if it is conda's.
  */
 function commandOfNobody(): readonly string[] {
   const folder = temporary('program');
-  const files = [
-    process.env.npm_node_execpath ?? process.execPath,
-    join(projectDir, 'dist', 'built-in-engine.js'),
-  ];
-  const copies = files.map((file) => join(folder, basename(file)));
-  for (const [i, file] of files.entries()) copyFileSync(file, copies[i] ?? '');
+  const files = [process.execPath, join(projectDir, 'dist', 'built-in-engine.js')];
+  const linked = execFileSync('ldd', [process.execPath], { encoding: 'utf8' }).split(/\s+/);
+  const libraries = linked.filter((path) => path.startsWith(dirname(process.execPath)));
+  const copyOf = (file: string) => join(folder, basename(file));
+  for (const file of [...files, ...libraries]) copyFileSync(file, copyOf(file));
   chmodSync(folder, 0o755);
-  return ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', ...copies];
+  const asNobody = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
+  return [...asNobody, 'env', `LD_LIBRARY_PATH=${folder}`, 'OPENSSL_CONF=/dev/null', ...files.map(copyOf)];
 }
 
 describe.each(['root', 'an ordinary user'])('run by %s', (user) => {

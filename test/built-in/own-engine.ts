@@ -1,5 +1,7 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
+import { endBuiltInEngine } from '../../src/docker/built-in-engine';
 import { useBuiltInEngine } from '../lab/built-in-engine';
 import { ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../lab/images';
 import { withLock } from '../lab/lock';
@@ -8,13 +10,23 @@ import { cacheDir } from '../lab/paths';
 /** Those that `npm test` wants. */
 const CORE_IMAGES = ['redis:7.0', 'redis:8.0', 'valkey/valkey:9.1'];
 
+const FOLDER = join(cacheDir, 'built-in-engine');
+
+/** Vitest exits at once on Ctrl-C, so the servers of an interrupted run are still running, and would slow this one down. */
+async function removeRemains(): Promise<void> {
+  await endBuiltInEngine(FOLDER, false);
+  for (const part of ['containers', 'volumes', 'networks'])
+    rmSync(join(FOLDER, part), { recursive: true, force: true });
+}
+
 /** A built-in engine for one run of this project, in whose tests it takes the place of Docker. It keeps its images. */
 export default async function ownEngine({ vitest }: TestProject): Promise<() => Promise<void>> {
   const images = vitest.config.tagsFilter?.includes('!all') ? CORE_IMAGES : [...LAB_IMAGES, ...MOVING_IMAGES];
   const ready = Promise.withResolvers<void>();
   const over = Promise.withResolvers<void>();
   const run = withLock('built-in-engine', async () => {
-    const engine = await useBuiltInEngine(join(cacheDir, 'built-in-engine'));
+    await removeRemains();
+    const engine = await useBuiltInEngine(FOLDER);
     try {
       const say = (line: string) => void process.stdout.write(`${line}\n`);
       await ensureImages(images, say);

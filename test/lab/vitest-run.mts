@@ -59,6 +59,8 @@ class Progress extends DefaultReporter {
 
   override onTestModuleEnd(file: TestModule): void {
     this.#done++;
+    for (const suite of [file, ...file.children.allSuites()])
+      for (const { message } of suite.errors()) this.log(`FAILED ${file.relativeModuleId}\n${message}`);
     // Files without a selected test are not worth a line.
     if (file.state() !== 'skipped') super.onTestModuleEnd(file);
   }

@@ -50,8 +50,12 @@ export function makeProfile(settings: Settings, locale: Locale, env: NodeJS.Proc
   };
   const userDataDir = folder('data');
   const extensionsDir = folder('extensions');
-  const all = JSON.stringify({ ...quietSettings, ...settings }, null, 2);
-  writeFileSync(join(folder('data/User'), 'settings.json'), all);
+  // Most of our settings have the scope "machine". A remote window ignores those in the user's file once it knows that.
+  const files = Object.groupBy(Object.entries({ ...quietSettings, ...settings }), ([name]) =>
+    name.startsWith('redisTopologyLab.') ? 'data/Machine' : 'data/User',
+  );
+  for (const [place, entries] of Object.entries(files))
+    writeFileSync(join(folder(place), 'settings.json'), JSON.stringify(Object.fromEntries(entries), null, 2));
   addLanguage(locale, userDataDir, dir);
   return {
     dir,

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { capabilities } from '../domain/capabilities';
-import { errorMessage } from '../domain/failure';
+import { errorMessage, Failure } from '../domain/failure';
 import { formatDuration } from '../domain/format';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import { randomPassword, type Secrets } from '../domain/secrets';
@@ -27,6 +27,19 @@ export const secretsFor = ({ auth }: Spec, password = generatePassword()): Secre
  */
 export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Spec> =>
   choosePorts(await monitor.connect(), spec);
+
+/**
+ * For a first port that the user asked for. Their program may have it built in, and would talk to whatever has taken it.
+ * @throws Failure if one of the data nodes' ports is in use
+ */
+export async function demandFreePorts(app: Pick<Application, 'monitor'>, spec: Spec): Promise<void> {
+  const { firstPort } = await withFreePorts(app, spec);
+  if (firstPort === spec.firstPort) return;
+  throw new Failure(text('Not all ports from {0} on are free', String(spec.firstPort)), {
+    next: text('The next free range begins at {0}.', String(firstPort)),
+    remedies: ['choosePorts'],
+  });
+}
 
 /**
  * Creates a topology and waits until it is verified as ready. No lock is taken: nobody else knows the topology yet.

@@ -18,7 +18,7 @@ import { fetchImage } from '../operations/create/inspect-image';
 import { removeByLabel } from '../operations/remove-topology';
 import { accessForPrograms, type ProgramAccess } from './access';
 import type { Application } from './application';
-import { removeTopology, secretsFor, withFreePorts } from './create';
+import { demandFreePorts, removeTopology, secretsFor, withFreePorts } from './create';
 
 /** A topology that is removed when it is no longer used, even if this process is killed. */
 export interface TemporaryTopology {
@@ -54,6 +54,11 @@ export async function createTemporary(
   const cleaned = removeAbandoned(app).catch((error: unknown) =>
     app.log.warn(`cleaning up after killed processes: ${errorMessage(error)}`),
   );
+  if (!anyPorts) {
+    // A killed run may still have them.
+    await cleaned;
+    await demandFreePorts(app, spec);
+  }
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
   const labels = { [LABEL.temporary]: id };

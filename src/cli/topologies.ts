@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { dirname } from 'node:path';
 import { accessForPrograms, NoWayIn, refuseElsewhere } from '../app/access';
 import type { Application } from '../app/application';
-import { bringUp, finishTopology, removeTopology } from '../app/create';
+import { bringUp, demandFreePorts, finishTopology, removeTopology } from '../app/create';
 import { actOnNodes, lossByStopping } from '../app/node-actions';
 import { plainFinding, plainTopology } from '../app/plain-topology';
 import { builtInFolder } from '../docker/built-in-engine';
@@ -51,6 +51,7 @@ export async function up(
 ): Promise<void> {
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
+  if (!present && asked.firstPort !== undefined) await demandFreePorts(app, spec);
   if (present?.spec) demandAsAsked(present.spec, asked);
   if (present?.state === 'incomplete') await finishTopology(app, present, operation);
   const { id } = await bringUp(app, spec, operation, mark);

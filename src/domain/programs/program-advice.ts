@@ -87,7 +87,7 @@ export function programAdvice(programs: readonly ProgramImpact[], shape: Shape):
   if (unnamed.length > 0)
     found.push(
       text(
-        'Give your programs a name ({0}), so that you can tell them apart here and in CLIENT LIST.',
+        'Give your programs a name, so that you can tell them apart here and in CLIENT LIST. Set it with: {0}',
         [...options].join(', '),
       ),
     );

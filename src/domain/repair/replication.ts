@@ -223,7 +223,7 @@ export function planServerSettings(repair: Setting, snapshot: TopologySnapshot):
     nodes.map(
       (n): RepairStep => ({
         kind: 'command',
-        what: text('{0} is set and saved', n.name),
+        what: text('The configuration of {0} is changed and saved', n.name),
         node: nodeRef(n),
         commands: [
           ...settingOf(repair, n).map(([name, value]): RedisCommand => ['CONFIG', 'SET', name, value]),

@@ -118,20 +118,20 @@ function containerRoutes({ containers, networks }: Parts): Route[] {
       };
     }),
     on('HEAD', '/archive', 200, (container, { query, response }) => {
-      containers.prepare(container);
-      const stat = pathStat(container.root, query.get('path') ?? '');
+      const path = query.get('path') ?? '';
+      const stat = pathStat(containers.rootWith(container, path), path);
       response.writeHead(200, { 'X-Docker-Container-Path-Stat': stat }).end();
     }),
     on('GET', '/archive', 200, async (container, { query, response }) => {
-      containers.prepare(container);
       const path = query.get('path') ?? '';
-      const stat = pathStat(container.root, path);
+      const root = containers.rootWith(container, path);
+      const stat = pathStat(root, path);
       response.writeHead(200, { 'Content-Type': 'application/x-tar', 'X-Docker-Container-Path-Stat': stat });
-      await pack(container.root, path, response);
+      await pack(root, path, response);
     }),
     on('PUT', '/archive', 200, async (container, { query, body }) => {
-      containers.prepare(container);
-      await unpack(body, folderFor(container.root, query.get('path') ?? ''));
+      const path = query.get('path') ?? '';
+      await unpack(body, folderFor(containers.rootWith(container, path), path));
     }),
   ];
 }

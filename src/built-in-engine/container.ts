@@ -102,7 +102,7 @@ export class Container {
   /** @throws Refusal, with status 304 if the container is already running */
   async start(): Promise<void> {
     if (this.record.paused) throw conflict('cannot start a paused container, try unpause instead');
-    if (this.record.running || this.#starting) throw new Refusal(304, 'it runs already');
+    if (this.isActive) throw new Refusal(304, 'it runs already');
     this.#starting = true;
     try {
       this.around.prepare(this);
@@ -132,6 +132,11 @@ export class Container {
     if (!running) return;
     void watch(running, this.traces).then((code) => this.#finish(code));
     this.#publishing = await publish(ports, this.address);
+  }
+
+  /** Whether it runs or is being started. */
+  get isActive(): boolean {
+    return this.#starting || this.record.running !== undefined;
   }
 
   /** The address its servers listen on and connect from. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
 import type { ContainerCreateOptions } from 'dockerode';
 import {
   Container,
@@ -158,12 +158,32 @@ export class Containers implements Surroundings {
         this.volumes.copyTo(name, place);
         continue;
       }
-      const { at } = this.volumes.find(name);
-      const holder = this.list().find((one) => one.root !== root && at?.startsWith(`${one.root}/`));
-      if (holder?.record.running)
+      const holder = this.#holderOf(name);
+      if (holder?.isActive && holder.root !== root)
         throw unsupported(`share volume ${name} with ${holder.record.name}, which runs and writes to it`);
       this.volumes.moveTo(name, place, keepEmpty);
     }
+  }
+
+  /**
+   * The root folder in which a path of a container is read and written. A volume stays with another container that has it
+   * at the same path, as while one replaces the other.
+   * @throws Refusal
+   */
+  rootWith(container: Container, path: string): string {
+    const mount = container.record.mounts.find(({ target }) =>
+      `${normalize(path)}/`.startsWith(`${target}/`),
+    );
+    const holder = mount?.writable ? this.#holderOf(mount.name) : undefined;
+    if (holder?.record.mounts.some(({ name, target }) => name === mount?.name && target === mount.target))
+      return holder.root;
+    this.prepare(container);
+    return container.root;
+  }
+
+  #holderOf(volume: string): Container | undefined {
+    const { at } = this.volumes.find(volume);
+    return this.list().find(({ root }) => at?.startsWith(`${root}/`));
   }
 
   join({ id, record }: Container): Record<string, Endpoint> {

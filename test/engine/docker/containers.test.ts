@@ -220,6 +220,18 @@ test('what an init has started ends when the container is asked to', async () =>
   expect((await inspectContainer(lab.engine, id)).State.ExitCode).toBe(3);
 });
 
+test('reading a stopped container does not take its volume from another one that starts', async () => {
+  const { engine } = lab;
+  const volume = { name: lab.name('handed-over'), target: '/data' };
+  await createVolume(engine, { name: volume.name, labels: lab.labels });
+  const old = await lab.container('old', ['sleep 600'], { volume });
+  const next = await lab.container('next', ['sleep 600'], { volume });
+  await putFiles(engine, old, '/data', [{ path: 'file', content: 'kept', mode: 0o644, uid: 0, gid: 0 }]);
+  await Promise.allSettled([startContainer(engine, next), readFile(engine, old, '/etc/passwd')]);
+  expect((await exec(engine, next, ['cat', '/data/file'])).stdout).toBe('kept');
+  expect(String(await readFile(engine, old, '/data/file'))).toBe('kept');
+});
+
 test('an abort while the engine makes a container leaves no volume either', async () => {
   const { engine, labels } = lab;
   const controller = new AbortController();

@@ -9,22 +9,29 @@ import {
   withoutBundled,
 } from '../domain/bundled-modules';
 import { Failure } from '../domain/failure';
+import { withMastersShardIds } from '../domain/shard-ids';
 import { text } from '../domain/text';
 import { inspectContainer, killContainer, startContainer, stopContainer } from './containers';
 import type { Engine } from './engine';
 import { isConflict } from './engine-errors';
 import { putFiles, readPlainFile } from './files';
 
+/** Where our cluster nodes keep this file, and by default those of the official images. */
+const NODES_CONF = '/data/nodes.conf';
+
 /**
  * Starts a server's container, which may have run before. Modules that its entry point loads are first removed from its
  * configuration file, because the server exits if a module is loaded twice (redis/redis#14178); CONFIG REWRITE writes
- * them there. No error if it is already running.
+ * them there. Shard ids that would keep a cluster node from starting are corrected. No error if it is already running.
  * @throws Failure, Cancelled
  */
 export async function startServer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const container = await inspectContainer(engine, id, signal);
   const modules = container.State.Running ? undefined : await bundledModulesOf(engine, container, signal);
-  if (modules) await leaveOut(engine, id, modules, signal);
+  if (modules)
+    await editFile(engine, id, modules.configFile, (conf) => withoutBundled(conf, modules.from), signal);
+  if (container.State.Status === 'exited')
+    await editFile(engine, id, NODES_CONF, withMastersShardIds, signal);
   await startContainer(engine, id, signal).catch((error: unknown) => {
     if (!(error instanceof Failure && error.remedies.includes('choosePorts'))) throw error;
     // The ports of an existing container cannot be changed.
@@ -69,19 +76,21 @@ export async function stopServer(engine: Engine, id: string, signal?: AbortSigna
   return stopped;
 }
 
-async function leaveOut(
+/** Changes a file, if it exists. */
+async function editFile(
   engine: Engine,
   id: string,
-  { from, configFile }: BundledModules,
+  path: string,
+  edit: (content: string) => string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const file = await readPlainFile(engine, id, configFile, signal);
+  const file = await readPlainFile(engine, id, path, signal);
   // Latin-1 preserves every byte: a password may not be valid text.
   const conf = file?.content.toString('latin1') ?? '';
-  const clean = withoutBundled(conf, from);
+  const clean = edit(conf);
   if (!file || clean === conf) return;
-  const changed = { ...file, path: posix.basename(configFile), content: Buffer.from(clean, 'latin1') };
-  await putFiles(engine, id, posix.dirname(configFile), [changed], { signal });
+  const changed = { ...file, path: posix.basename(path), content: Buffer.from(clean, 'latin1') };
+  await putFiles(engine, id, posix.dirname(path), [changed], { signal });
 }
 
 /** A script that hands over to another one. */

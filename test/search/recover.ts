@@ -4,6 +4,7 @@ import { undoInterruptedDrill } from '../../src/app/drill';
 import { actOnNodes } from '../../src/app/node-actions';
 import { planRepair, repairFinding } from '../../src/app/repair';
 import { finishAddition, removeAddition } from '../../src/app/scaling';
+import { exitReport } from '../../src/docker/logs';
 import { errorMessage } from '../../src/domain/failure';
 import { type Finding, repairableFindings } from '../../src/domain/findings/rule';
 import { sentinelViews } from '../../src/domain/node-health';
@@ -78,7 +79,10 @@ export async function recover(
     quiet = wrong === undefined ? quiet + 1 : 0;
     if (quiet === QUIET_LOOKS) return undefined;
   }
-  return wrong;
+  const engine = await app.monitor.connect();
+  const { nodes = [] } = app.monitor.store.get(topologyId) ?? {};
+  const exits = await Promise.all(nodes.map(({ container }) => exitReport(engine, container.id)));
+  return wrong && [wrong, ...exits.filter(Boolean)].join('\n');
 }
 
 /** Does the first thing that there is to do. @returns what it was */

@@ -189,3 +189,20 @@ test('a master that dies while other nodes are started does not come back empty 
   await startNodes(bed.monitor, [master.id], work());
   await keepsAll(t);
 });
+
+test('a cluster node starts again although it died before it knew the shard id of a new replica', async () => {
+  const t = await create('cluster', 'valkey/valkey:8.1');
+  const [replica] = replicasOf(t);
+  if (!replica) throw new Error('no replica');
+  await killNodes(bed.monitor, [replica.id], work());
+  const engine = await bed.engine();
+  const file = await readPlainFile(engine, replica.container.id, '/data/nodes.conf');
+  if (!file) throw new Error('no nodes.conf');
+  const content = String(file.content).replace(/\w{40} slave/, `${'f'.repeat(40)} slave`);
+  expect(content).not.toBe(String(file.content));
+  await putFiles(engine, replica.container.id, '/data', [{ ...file, content }]);
+  await startNodes(bed.monitor, [replica.id], work());
+  await expect
+    .poll(() => bed.run(replica, 'CLUSTER', 'INFO'), { timeout: 20_000 })
+    .toContain('cluster_state:ok');
+});

@@ -1,5 +1,6 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { isError } from '../domain/failure';
 
 /**
  * Identifies the scope in which a process id is unique, so that windows in the same scope can check on each other.
@@ -32,6 +33,6 @@ export function isCreatorGone(creator: string | undefined): boolean {
     return false;
   } catch (error) {
     // EPERM: it is running, but belongs to another user.
-    return error instanceof Error && 'code' in error && error.code === 'ESRCH';
+    return isError(error) && 'code' in error && error.code === 'ESRCH';
   }
 }

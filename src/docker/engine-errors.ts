@@ -1,4 +1,4 @@
-import { errorMessage, Failure, type FailureAction } from '../domain/failure';
+import { errorMessage, Failure, type FailureAction, isAggregate, isError } from '../domain/failure';
 import { type Text, text } from '../domain/text';
 
 /** Why an engine could not be reached. */
@@ -117,7 +117,7 @@ function troubleAdvice(
  * message says where in its sources the error arose, and `reason` says what is wrong.
  */
 export function engineWords(error: unknown): string {
-  const isOpenSsl = error instanceof Error && 'reason' in error && 'library' in error;
+  const isOpenSsl = isError(error) && 'reason' in error && 'library' in error;
   const said = (isOpenSsl ? String(error.reason) : errorMessage(error)).replace(
     /^\(HTTP code \d+\) .*? - /s,
     '',
@@ -127,8 +127,7 @@ export function engineWords(error: unknown): string {
 
 function socketOf(error: unknown): string | undefined {
   for (const cause of causes(error)) {
-    if (cause instanceof Error && 'address' in cause && typeof cause.address === 'string')
-      return cause.address;
+    if (isError(cause) && 'address' in cause && typeof cause.address === 'string') return cause.address;
   }
   return undefined;
 }
@@ -138,23 +137,18 @@ function causes(error: unknown): unknown[] {
   const found: unknown[] = [];
   for (let at = error; at !== undefined && at !== null && found.length < 8; ) {
     found.push(at);
-    at =
-      at instanceof AggregateError && at.errors.length > 0
-        ? at.errors[0]
-        : at instanceof Error
-          ? at.cause
-          : undefined;
+    at = isAggregate(at) && at.errors.length > 0 ? at.errors[0] : isError(at) ? at.cause : undefined;
   }
   return found;
 }
 
 function statusOf(error: unknown): number | undefined {
-  const status = error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
+  const status = isError(error) && 'statusCode' in error ? error.statusCode : undefined;
   return typeof status === 'number' ? status : undefined;
 }
 
 function codeOf(error: unknown): string | undefined {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const code = isError(error) && 'code' in error ? error.code : undefined;
   return typeof code === 'string' ? code : undefined;
 }
 
@@ -274,6 +268,6 @@ function refusalAdvice(said: string): Advice {
 
 /** Whether the error only says that a file or folder does not exist. */
 export function isMissingFile(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const code = isError(error) && 'code' in error ? error.code : undefined;
   return code === 'ENOENT' || code === 'ENOTDIR';
 }

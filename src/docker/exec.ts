@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isError } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import { Demultiplexer, SocketLike, type Source, saysNotRun } from './demux';
@@ -98,7 +99,7 @@ class ExecStream extends SocketLike {
       try {
         this.demultiplexer.write(chunk);
       } catch (error) {
-        this.destroy(error instanceof Error ? error : new Error(String(error)));
+        this.destroy(isError(error) ? error : new Error(String(error)));
       }
     });
     connection.once('end', () => this.finish());

@@ -71,8 +71,15 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw new Cancelled();
 }
 
+/** Jest runs our library in a context of its own, where the errors of Node's modules are no instances of `Error`. */
+export const isError = (value: unknown): value is Error =>
+  value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
+
+export const isAggregate = (value: unknown): value is AggregateError =>
+  isError(value) && value.name === 'AggregateError';
+
 /** The message of any thrown value, without secrets. */
 export function errorMessage(error: unknown): string {
-  if (error instanceof AggregateError && error.errors.length > 0) return errorMessage(error.errors[0]);
-  return maskSecrets(error instanceof Error ? error.message || error.name : String(error));
+  if (isAggregate(error) && error.errors.length > 0) return errorMessage(error.errors[0]);
+  return maskSecrets(isError(error) ? error.message || error.name : String(error));
 }

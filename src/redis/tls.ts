@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
-import { errorMessage } from '../domain/failure';
+import { errorMessage, isError } from '../domain/failure';
 import { startTimeout } from './timeout';
 
 /** How to verify a TLS server, and how to identify ourselves to it. Kept in memory only. */
@@ -92,12 +92,12 @@ const ALERT = /^ERR_SSL_.*(ALERT|CERTIFICATE_REQUIRED)/;
 
 /** Whether the other side ended TLS with an alert. */
 const isAlert = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && ALERT.test(String(error.code));
+  isError(error) && 'code' in error && ALERT.test(String(error.code));
 
 /** Whether the root cause is that one side does not trust the other. */
 export function isUntrusted(error: unknown): boolean {
   if (error instanceof Untrusted || isAlert(error)) return true;
-  return error instanceof Error && error.cause !== undefined && isUntrusted(error.cause);
+  return isError(error) && error.cause !== undefined && isUntrusted(error.cause);
 }
 
 /**
@@ -105,4 +105,4 @@ export function isUntrusted(error: unknown): boolean {
  * is wrong.
  */
 export const tlsErrorMessage = (error: unknown): string =>
-  error instanceof Error && 'reason' in error ? String(error.reason) : errorMessage(error);
+  isError(error) && 'reason' in error ? String(error.reason) : errorMessage(error);

@@ -11,11 +11,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { transformSync } from 'esbuild';
 import { load } from 'js-yaml';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { builtInFolder } from '../../../src/docker/built-in-engine';
 import { ensureImages } from '../../lab/images';
-import { projectDir } from '../../lab/paths';
+import { cacheDir, projectDir } from '../../lab/paths';
 import { ensureStockClients, PYTHON } from '../connection-code/client-programs';
 import { Bed } from '../create/bed';
 
@@ -86,6 +87,16 @@ test('the cluster of the vitest example loses a master, but no key', () => {
   const vitest = join(projectDir, 'node_modules/vitest/vitest.mjs');
   expect(run(process.execPath, vitest, 'run', name)).toContain('1 passed');
 });
+
+test('the same example works in Jest, which runs it in a context of its own', () => {
+  // Not among our dependencies: its 300 packages would slow down everybody's first install.
+  const folder = join(cacheDir, 'jest');
+  run('npm', 'install', '--prefix', folder, '--prefer-offline', '--no-audit', '--no-fund', 'jest@30.5.2');
+  const source = documented("from 'vitest'").replace(/^.*not with Jest$/m, '');
+  write('cluster.test.js', transformSync(source, { loader: 'ts', format: 'cjs' }).code);
+  const report = run(process.execPath, join(folder, 'node_modules/jest/bin/jest.js'), '--json');
+  expect(JSON.parse(report)).toMatchObject({ numPassedTests: 1, success: true });
+}, 180_000);
 
 test('the Python example survives a failover', async () => {
   await ensureStockClients();

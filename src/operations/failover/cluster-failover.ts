@@ -94,6 +94,7 @@ export async function proveClusterAgrees(
   whole = true,
 ): Promise<Check[]> {
   let own: ClusterView | undefined;
+  let announceAt = performance.now() + GOSSIP_MS;
   const agree = checkUntil(
     text('Every node knows {0} as master', master.name),
     SETTLE_MS,
@@ -105,6 +106,10 @@ export async function proveClusterAgrees(
       const shard = followers.map((v) => v.myId);
       const views = await Promise.all(everyone.map((n) => readClusterView(n)));
       const doubts = views.map((v) => doubt(v, at, shard, whole));
+      if (performance.now() > announceAt) {
+        announceAt = performance.now() + GOSSIP_MS;
+        await Promise.all(replicas.map((replica) => announceRole(replica, views)));
+      }
       return {
         passed: doubts.every((d) => d === undefined),
         evidence: everyone.map((n, i) => `${n.name}: ${doubts[i] ?? 'agrees'}`),
@@ -114,6 +119,25 @@ export async function proveClusterAgrees(
   const checks = await Promise.all([agree, proveLinks(master, replicas, SETTLE_MS, NEVER)]);
   const slots = own?.peers.find((p) => p.id === own?.myId)?.slots[0];
   return slots && whole ? [...checks, await proveWrite(master, replicas, slots, SETTLE_MS, NEVER)] : checks;
+}
+
+/** How long nodes are left to learn of new roles by themselves, in ms. */
+const GOSSIP_MS = 5000;
+
+/**
+ * Makes a replica contact the nodes that do not know its master yet. They learn that only from the replica itself, and two
+ * nodes need not ping each other while others report that both are well (cluster_legacy.c, clusterProcessGossipSection).
+ * Among twelve nodes, that was seen to last 20 s. If the command is refused, they still learn it in the end.
+ */
+async function announceRole(replica: FailoverNode, views: readonly ClusterView[]): Promise<void> {
+  const own = await readClusterView(replica);
+  const masterIn = ({ peers }: ClusterView) => peers.find(({ id }) => id === own.myId)?.masterId;
+  const meetings = own.peers
+    .filter(({ id }) =>
+      views.some((view) => view.myId === id && id !== own.myId && masterIn(view) !== masterIn(own)),
+    )
+    .map(({ ip, port, busPort }) => ['CLUSTER', 'MEET', ip, String(port), String(busPort)]);
+  if (meetings.length > 0) await replica.connection.batch(meetings);
 }
 
 function doubt(

@@ -253,25 +253,33 @@ function removalOf(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
  * Warns if a removal leaves a whole shard, or too many of the nodes that vote on a failover, on one machine of a Swarm.
  * Where too few nodes are left for any failover, other remarks say so.
  */
-function machineRemarks(snapshot: TopologySnapshot, { leavers, repointed, successor }: RemovalPlan): Text[] {
+function machineRemarks(
+  snapshot: TopologySnapshot,
+  { leavers, repointed, successor, quorum }: RemovalPlan,
+): Text[] {
   const stays = (node: NodeSnapshot) => ![...leavers, ...repointed].some(({ id }) => id === node.id);
   const newlyVital = (
     before: readonly NodeSnapshot[],
     after: readonly NodeSnapshot[],
-    needed: (of: number) => number,
+    neededBefore = 1,
+    neededAfter = 1,
   ) => {
-    if (after.length <= needed(after.length)) return [];
-    const already = vitalMachines(before, needed(before.length));
-    return vitalMachines(after, needed(after.length)).filter((machine) => !already.includes(machine));
+    if (after.length <= neededAfter) return [];
+    const already = vitalMachines(before, neededBefore);
+    return vitalMachines(after, neededAfter).filter((machine) => !already.includes(machine));
   };
   const { shards, sentinels } = topologyStructure(snapshot);
   const isCluster = snapshot.shape === 'cluster';
   const voters = isCluster ? votingMasters(snapshot) : sentinels;
   const promoted = snapshot.nodes.filter(({ id }) => isCluster && id === successor?.id);
   const copies = shards.map(({ master, replicas }) => (master ? [master, ...replicas] : replicas));
+  const remaining = [...voters.filter(stays), ...promoted];
+  const quorumNow = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
+  const votesBefore = Math.max(majorityOf(voters.length), quorumNow);
+  const votesAfter = Math.max(majorityOf(remaining.length), quorum ?? quorumNow);
   const machines = new Set([
-    ...newlyVital(voters, [...voters.filter(stays), ...promoted], majorityOf),
-    ...copies.flatMap((nodes) => newlyVital(nodes, nodes.filter(stays), () => 1)),
+    ...newlyVital(voters, remaining, votesBefore, votesAfter),
+    ...copies.flatMap((nodes) => newlyVital(nodes, nodes.filter(stays))),
   ]);
   return [...machines].map((machine) =>
     text('Afterwards, the other machines cannot take over if {0} fails', machine),

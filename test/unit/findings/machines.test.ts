@@ -8,7 +8,7 @@ import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { master } from '../domain/observed';
+import { master, observed } from '../domain/observed';
 import {
   answering,
   changed,
@@ -17,6 +17,7 @@ import {
   findingsOf,
   replication,
   saidOf,
+  sentinelSays,
   stopped,
   watched,
 } from './broken';
@@ -67,7 +68,16 @@ test.each([
   expect(plan.cost.map((text) => render(text)).filter((line) => line.includes('masters'))).toEqual(warnings);
 });
 
+function sevenSentinels(quorum: number): TopologySnapshot {
+  const sentinels = [3, 4, 5, 6, 7, 8, 9].map((n) =>
+    observed(n, sentinelSays(n, { quorum }), { intended: 'sentinel', shard: undefined }),
+  );
+  return { ...watched(), nodes: [...replication().nodes, ...sentinels] };
+}
+
 test.each([
+  ['a sentinel that a high quorum needs', on('abcaabcdef', sevenSentinels(5)), 9, ['a']],
+  ['a sentinel that the majority can spare', on('abcaabcdef', sevenSentinels(4)), 9, []],
   ['the only replica on another machine', on('aab', replication()), 2, ['a']],
   ['a replica beside its master', on('aab', replication()), 1, []],
   ['a replica where all share a machine', on('aaa', replication()), 2, []],

@@ -110,6 +110,8 @@ const SENTENCES: Readonly<Record<string, string>> = {
     'it has several masters: name the one to fail over, or a replica',
   'Set redisTopologyLab.container.publishOn to 0.0.0.0 and create the topology again. Everyone who can reach that machine can then connect, so require a password.':
     'Create the topology with --publish-on 0.0.0.0 (publishOn in test code). Everyone who can reach that machine can then connect, so require a password.',
+  'Turn on TLS under More options. Machines with a public address: {0}':
+    'Use --tls. Machines with a public address: {0}',
   'See the log for details.': 'Run it again with --verbose for details.',
 };
 

@@ -7,7 +7,7 @@ import { errorMessage, Failure, throwIfCancelled } from '../domain/failure';
 import { NEVER } from '../domain/operation-context';
 import type { Spec } from '../domain/spec';
 import { text } from '../domain/text';
-import { demandReachable, type Invocation } from './topologies';
+import { demandReachable, type Invocation, warnOfMachines } from './topologies';
 
 interface RunOptions {
   /** Whether the ports may be chosen freely. */
@@ -28,6 +28,7 @@ export async function run(
   { anyPorts, deadline }: RunOptions,
 ): Promise<number> {
   await demandReachable(app);
+  await warnOfMachines({ app, out }, spec);
   const topology = await createTemporary(app, spec, anyPorts, operation);
   try {
     throwIfCancelled(operation.signal);

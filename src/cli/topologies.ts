@@ -8,6 +8,7 @@ import { plainFinding, plainTopology } from '../app/plain-topology';
 import { builtInFolder } from '../docker/built-in-engine';
 import { publishedAt } from '../domain/addresses';
 import { environmentOf, PASSWORD_VARIABLE } from '../domain/connection-code/connection-info';
+import { machineWarnings } from '../domain/create/placement';
 import { describeNode, describeShape } from '../domain/describe';
 import { Failure } from '../domain/failure';
 import { evaluateNow } from '../domain/findings/evaluate-rules';
@@ -52,6 +53,7 @@ export async function up(
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
   if (!present && asked.firstPort !== undefined) await demandFreePorts(app, spec);
+  if (!present) await warnOfMachines({ app, out }, spec);
   if (present?.spec) demandAsAsked(present.spec, asked);
   if (present?.state === 'incomplete') await finishTopology(app, present, operation);
   const { id } = await bringUp(app, spec, operation, mark);
@@ -70,6 +72,17 @@ export async function up(
     // Other commands reach it through its engine.
     out.result(plain, [`${topology.name} is ready.`, ...failureLines(error, topology.name)]);
   }
+}
+
+/** Prints what could go wrong between the machines of a Swarm that a new topology is spread over. */
+export async function warnOfMachines(
+  { app, out }: Pick<Invocation, 'app' | 'out'>,
+  { tls }: Spec,
+): Promise<void> {
+  const { machines, machineFacts } = await app.monitor.connect();
+  const used = machineFacts.filter(({ name }) => machines.includes(name));
+  for (const { what, detail } of machineWarnings(used, tls === true))
+    out.note(`${SIGNS.warning} ${say(what)}. ${say(detail)}`);
 }
 
 /** An existing topology is not changed. @throws Failure if it was created with other values than these */

@@ -1,0 +1,20 @@
+import { expect, test, vi } from 'vitest';
+import { type Invocation, warnOfMachines } from '../../../src/cli/topologies';
+import { defaultSpec } from '../../../src/domain/spec';
+
+test('machines with a public address cause a warning that names the option, unless they get no nodes', async () => {
+  const machineFacts = [
+    { name: 'one', address: '10.0.0.1', version: '27.3.1' },
+    { name: 'two', address: '203.0.113.2', version: '27.3.1' },
+    { name: 'silent', address: '203.0.113.3', version: '20.10.24' },
+  ];
+  const monitor = { connect: async () => ({ machines: ['one', 'two'], machineFacts }) };
+  const note = vi.fn();
+  await warnOfMachines(
+    { app: { monitor }, out: { note } } as unknown as Invocation,
+    defaultSpec('cluster', 'orders', 'redis:8'),
+  );
+  expect(note.mock.calls.flat()).toEqual([
+    '▲ Data and passwords may cross the internet unencrypted. Use --tls. Machines with a public address: two',
+  ]);
+});

@@ -123,7 +123,7 @@ function lossWords(felt: readonly ClientImpact[]): Text {
 }
 
 /** Faults for which sentinels would replace a master. */
-const TAKEN_FOR_DOWN: readonly Fault[] = ['kill', 'freeze', 'cutOff', 'busy', 'cannotSave'];
+const TAKEN_FOR_DOWN: readonly Fault[] = ['kill', 'freeze', 'cutOff', 'busy', 'cannotSave', 'machine'];
 
 /** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
 export function lessons({

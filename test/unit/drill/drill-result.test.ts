@@ -112,6 +112,7 @@ describe('what is learnt', () => {
       return { ...result(felt('a', waited)), shape: 'replication', fault, rescue, masterAfter: 'a' };
     };
     expect(told(alone('freeze'))).toEqual([expect.stringContaining('Convert to Sentinel')]);
+    expect(told(alone('machine'))).toEqual(told(alone('freeze')));
     expect(told(alone('slow'))).toEqual([]);
   });
 

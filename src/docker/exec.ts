@@ -227,6 +227,32 @@ export function openTunnel(
   return openExec(engine, containerId, ['sh', '-c', tunnelScript(port, host)], options);
 }
 
+/** How long a probe waits for a connection, s. */
+const PROBE_S = 2;
+
+/**
+ * Tries to connect from inside a container to an address, without sending anything.
+ * @returns why there was no response; undefined if there was one, be it a refusal, or if the image has no program to try with
+ * @throws Failure if the container is not running; Cancelled.
+ */
+export async function probePort(
+  engine: Engine,
+  containerId: string,
+  host: string,
+  port: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const script = [
+    `command -v bash >/dev/null && exec timeout ${PROBE_S} bash -c ': </dev/tcp/$0/$1' "$0" "$1"`,
+    `exec nc -vz -w ${PROBE_S} "$0" "$1"`,
+  ].join('; ');
+  const { exitCode, stderr } = await exec(engine, containerId, ['sh', '-c', script, host, `${port}`], {
+    signal,
+  });
+  if ([0, 126, 127].includes(exitCode) || /refused/i.test(stderr)) return undefined;
+  return `${host}:${port}: ${stderr.trim().split(': ').at(-1) || 'no response'}`;
+}
+
 /** Picks the program and replaces the shell with it, so that a single exec is enough. */
 export function tunnelScript(port: number, host = '127.0.0.1'): string {
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new RangeError(`not a port: ${port}`);

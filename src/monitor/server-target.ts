@@ -41,6 +41,7 @@ export function serverTarget(
     published: publishedPort === undefined || hidden ? undefined : { host, port: publishedPort },
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
     tunnel: () => openTunnel(engine, id, node.port),
+    networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, { host: ip }),
     ownClient: (commands) => askOwnClient(engine, id, node.port, commands),
     proofs: known,
     login,

@@ -22,6 +22,8 @@ export interface NodeHandle {
   readonly containerId: string;
   readonly role: IntendedRole;
   readonly shard: number | undefined;
+  /** Its machine, on a Swarm. */
+  readonly machine?: string | undefined;
   /** Address on the topology's network. */
   readonly address: string;
   readonly port: number;
@@ -71,6 +73,7 @@ export function nodeHandles(monitor: EngineMonitor, topology: TopologySnapshot):
       containerId: n.container.id,
       role: n.intended,
       shard: n.shard,
+      machine: n.container.machine,
       address: n.container.ip ?? '',
       port: n.port,
       ...(n.addresses ? { alsoAt: n.addresses } : {}),

@@ -15,6 +15,7 @@ import { topologyStructure } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { type NodeConnection, ServerError } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
+import { overNetwork } from '../redis/dial';
 
 /** Time between two looks at a node, ms. */
 const EVERY_MS = 250;
@@ -101,7 +102,7 @@ export async function connectedPrograms(
 
 interface ObserverOptions {
   /**
-   * Whether nodes may be reached through a process in their container. Not when a drill disconnects one: programs cannot
+   * Whether nodes may be reached at their container's loopback address. Not when a drill disconnects one: programs cannot
    * reach it either.
    */
   readonly throughContainers?: boolean;
@@ -212,7 +213,7 @@ export class ProgramObserver {
     this.#resting.set(id, Number.POSITIVE_INFINITY);
     let restMs = 0;
     try {
-      const connection = this.#connections.to(id, { ...target, avoidsTunnel: !this.#throughContainers });
+      const connection = this.#connections.to(id, this.#throughContainers ? target : overNetwork(target));
       const { look, tookMs } = await lookAt(connection, name);
       this.#log.add(look);
       restMs = tookMs / MOST_SHARE;

@@ -92,6 +92,8 @@ export interface Target {
   readonly address?: Place & { readonly network?: string | undefined };
   /** Connects to the server's port through a program in the container, so it cannot lead to another server. */
   readonly tunnel?: () => Promise<Duplex>;
+  /** A tunnel to the container's network address instead of its loopback address. Only for engines on other machines. */
+  readonly networkTunnel?: (() => Promise<Duplex>) | undefined;
   /**
    * Runs commands in the container's own client and returns its output. If the image has no shell, which the tunnel
    * needs, this identifies the server behind the other routes.
@@ -108,6 +110,10 @@ export interface Target {
   /** Called for each new connection. Undefined if the server does not use TLS. */
   readonly tls?: () => Promise<TlsIdentity | undefined>;
 }
+
+/** The same server, but only by routes that fail while its container is disconnected from its network. */
+export const overNetwork = (target: Target): Target =>
+  target.networkTunnel ? { ...target, tunnel: target.networkTunnel } : { ...target, avoidsTunnel: true };
 
 /** A route to a server that does not go through its container. */
 export interface DirectRoute extends Place {

@@ -30,6 +30,7 @@ import type { NodeConnection } from '../../redis/connection';
 import { removeByLabel } from '../remove-topology';
 import { newAuthority, reachedAt } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
+import { checkNetwork } from './check-network';
 import { configureServers } from './configure-servers';
 import {
   demandTls,
@@ -82,11 +83,12 @@ export async function createTopology(
     const containers = monitor.containerSettings();
     const launching = { ...plan, topologyId: id, file, start, containers, addition: undefined };
     const nodes = await launchNodes(engine, launching, secrets, operation, connections);
+    await checkNetwork(engine, nodes, [], operation);
     operation.step(text('Connecting {0} nodes', nodes.length));
     await configureServers(engine, nodes, spec, loginAs(secrets, 'sentinel'), operation, monitor.log);
     operation.step(text('Checking that it is ready'));
     assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
-    const made = nodes.map(({ containerId: id }, i) => ({ id, machine: plan.nodes[i]?.machine }));
+    const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await markComplete(engine, made);
     throwIfCancelled(operation.signal);
     proven = true;

@@ -60,7 +60,7 @@ export async function launchNodes(
 }
 
 /** A node's role in its topology, and how its server is reached. */
-type JoiningPlace = Pick<PlannedNode, 'role' | 'shard'> &
+type JoiningPlace = Pick<PlannedNode, 'role' | 'shard' | 'machine'> &
   Reachable & { readonly container: Pick<ContainerFacts, 'name'> };
 
 /**
@@ -74,7 +74,7 @@ export function connectTo(
   opened: NodeConnection[],
   authority: string | undefined,
 ): NodeHandle {
-  const { name, role, shard, port, container } = node;
+  const { name, role, shard, machine, port, container } = node;
   const login = ownLogin(secrets, role);
   const tls = authority === undefined ? undefined : { authority, name: container.name };
   const target = serverTarget(
@@ -89,6 +89,7 @@ export function connectTo(
     name,
     role,
     shard,
+    machine,
     address: container.ip ?? '',
     port,
     containerId: container.id,

@@ -16,6 +16,7 @@ import { text } from '../../domain/text';
 import { nodeAt } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NodeConnection, type Reply, ServerError } from '../../redis/connection';
+import { overNetwork } from '../../redis/dial';
 
 /** Pause between two writes, in ms. */
 const PACE_MS = 5;
@@ -213,7 +214,7 @@ export class ClientConnections {
   readonly #connections = new Map<string, NodeConnection>();
 
   /**
-   * @param throughContainers whether nodes may be reached through a process in their container as a last resort. Not
+   * @param throughContainers whether nodes may be reached at their container's loopback address as a last resort. Not
    *   when a network is disconnected: that would bypass the fault
    */
   constructor(monitor: EngineMonitor, throughContainers: boolean) {
@@ -232,7 +233,7 @@ export class ClientConnections {
     if (present) return present;
     const target = this.#monitor.targetTo(id);
     if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-    const made = new NodeConnection({ ...target, avoidsTunnel: !this.#throughContainers });
+    const made = new NodeConnection(this.#throughContainers ? target : overNetwork(target));
     this.#connections.set(id, made);
     return made;
   }

@@ -21,12 +21,14 @@ import type { Secrets } from '../../domain/secrets';
 import type { JoiningNode, TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
+import { checkNetwork } from '../create/check-network';
 import { firstFreePort, highestPort, undo } from '../create/create-topology';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { connectTo, launchNodes } from '../create/launch-nodes';
-import { explained } from '../node-handle';
+import { explained, nodeHandles } from '../node-handle';
 import { issuerOf } from '../tls/topology-certificates';
 import { join } from './join-nodes';
 import { forgetAndErase, madeBy } from './remove-node';
@@ -58,6 +60,13 @@ export async function addNodes(
       ...(topology.spec?.tls && { issuer: await issuerOf(monitor, topology, operation.signal) }),
     };
     const added = await make(engine, plan, addition, secrets, monitor.containerSettings(), operation, opened);
+    const responding = topology.nodes.filter((node) => observedRole(node) !== undefined);
+    await checkNetwork(
+      engine,
+      added,
+      await nodeHandles(monitor, { ...topology, nodes: responding }),
+      operation,
+    );
     await operation.proveLock?.();
     const of = plan.request.kind === 'replica' ? plan.request.of : undefined;
     await join(monitor, topology, added, plan.spec, operation, of);

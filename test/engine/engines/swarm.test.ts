@@ -11,6 +11,7 @@ import { TopologyLocks } from '../../../src/app/topology-locks';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { takeLease } from '../../../src/docker/lease';
 import { listLeaseVolumes } from '../../../src/docker/volumes';
+import { longestWait } from '../../../src/domain/drill/drill-result';
 import { shellScript } from '../../../src/domain/export/shell-script';
 import { silentLog } from '../../../src/domain/log';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
@@ -97,6 +98,37 @@ test('every machine reports its address and its version of Docker', async () => 
   const facts = { address: expect.stringMatching(/^10\./), version: expect.stringMatching(/^\d+\./) };
   expect((await bed.engine()).machineFacts).toMatchObject([facts, facts, facts]);
 });
+
+test('a firewall that blocks the network between machines is named, and nothing is left', async () => {
+  const made = await bed.create(await bed.spec('replication', IMAGE, { replicas: 1 }));
+  // Closing an application disposes of its monitor, which the other tests still need.
+  const app = applicationOn(new Bed(silentLog, { endpoint }).monitor, 'this test', '1.1.0');
+  await app.monitor.refresh();
+  const reopen = await swarm.machines[2]?.closePort(4789);
+  onTestFinished(() => reopen?.());
+  const blocked = /^Containers on machine-\d cannot reach those on machine-\d: 10\.[\d.:]+ no response$/;
+  const addition = await planAddition(app, made, { kind: 'replica', of: master(made, 0).id });
+  await Promise.all([
+    expect(addNodes(app, made, addition, work())).rejects.toThrow(blocked),
+    expect(bed.create(await bed.spec('replication', IMAGE))).rejects.toThrow(blocked),
+  ]);
+  expect(await swarm.machines[2]?.docker('ps', '-aq')).toBe('');
+  await removeTopology(bed.monitor, made.id, work());
+  await app.close();
+}, 180_000);
+
+test('clients feel drills that disconnect a master on another machine, which keeps its address', async () => {
+  const made = await bed.create(await bed.spec('replication', IMAGE));
+  const { id, container } = master(made, 0);
+  for (const fault of ['cutOff', 'flaky'] as const) {
+    const result = await drill(bed.monitor, made.id, id, fault, { ...work(), report() {} });
+    expect(result, fault).toMatchObject({ felt: [{ lost: 0 }], trouble: undefined });
+    expect(longestWait(result.felt), fault).toBeGreaterThan(fault === 'cutOff' ? 3000 : 250);
+    await bed.monitor.refresh();
+    expect(master(bed.get(made.id), 0).container.ip).toBe(container.ip);
+  }
+  await removeTopology(bed.monitor, made.id, work());
+}, 240_000);
 
 /** Runs the command line on the Swarm. */
 async function succeeds(...args: string[]): Promise<void> {

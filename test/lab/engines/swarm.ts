@@ -143,6 +143,20 @@ class Machine {
     this.#service?.send('SIGCONT');
   }
 
+  /** Drops what arrives for a UDP port, as a firewall does. @returns a function that opens the port again */
+  async closePort(port: number): Promise<() => Promise<void>> {
+    const { path } = await firewallThatWorks(this.#folder, () => {});
+    const change = async (how: '-I' | '-D') => {
+      const rule = ['iptables', '-w', how, 'INPUT', '-p', 'udp', '--dport', `${port}`, '-j', 'DROP'];
+      await run('nsenter', [`--net=/run/netns/${this.namespace}`, ...rule], {
+        ...LIMITS,
+        env: { PATH: path },
+      });
+    };
+    await change('-I');
+    return () => change('-D');
+  }
+
   async dispose(): Promise<void> {
     if (this.#service) await this.plugIn();
     else await this.recover();

@@ -1,0 +1,59 @@
+import type { Engine } from '../../docker/engine';
+import { probePort } from '../../docker/exec';
+import { firstOnEachMachine } from '../../domain/create/placement';
+import { Failure } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import { text } from '../../domain/text';
+import type { NodeHandle } from '../node-handle';
+import { rest, settleAll } from '../wait';
+
+type Peer = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
+
+/** Machines learn of each other's containers by gossip, which can take a few seconds. ms */
+const REACHED_WITHIN_MS = 15_000;
+
+/**
+ * Checks that new nodes are reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
+ * starts them without any error. Each machine is tried from the next one, which covers all pairs of up to three.
+ * @param present nodes of the topology that are running already
+ * @throws Failure that names two machines and the ports to open; Cancelled
+ */
+export async function checkNetwork(
+  engine: Engine,
+  added: readonly Peer[],
+  present: readonly Peer[],
+  operation: OperationContext,
+): Promise<void> {
+  const ring = firstOnEachMachine([...added, ...present]);
+  if (ring.length < 2) return;
+  operation.step(text('Checking the network between {0} machines', ring.length));
+  await settleAll(
+    ring.map(async (to, i) => {
+      const from = ring[(i + 1) % ring.length];
+      if (from && added.includes(to)) await reach(engine, from, to, operation.signal);
+    }),
+  );
+}
+
+async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal): Promise<void> {
+  const deadline = performance.now() + REACHED_WITHIN_MS;
+  // That is not the network's fault, and the next step reports it with the server's own words.
+  const hasExited = async () => ((await from.postMortem()) ?? (await to.postMortem())) !== undefined;
+  for (; ; await rest(250, signal)) {
+    const why = await probePort(engine, from.containerId, to.address, to.port, signal).catch(
+      async (error: unknown) => {
+        if (!(await hasExited())) throw error;
+      },
+    );
+    if (why === undefined || (await hasExited())) return;
+    if (performance.now() < deadline) continue;
+    throw new Failure(
+      text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),
+      {
+        why,
+        next: text('Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm.'),
+        remedies: ['retry'],
+      },
+    );
+  }
+}

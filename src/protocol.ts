@@ -3,6 +3,8 @@ import type { Finding } from './domain/findings/rule';
 import type { HistoryData } from './domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress, MoveMethod } from './domain/migration/migration-progress';
 import { areMoves, type Move } from './domain/migration/moves';
+import { areConnectedPrograms } from './domain/programs/program-impact';
+import type { ConnectedProgram } from './domain/programs/program-log';
 import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './domain/snapshot';
 import type { Text } from './domain/text';
 import { isTimelineEntry, type TimelineChange, type TimelineEntry } from './domain/timeline/entry';
@@ -85,8 +87,6 @@ export type CommandCall =
 export type QueryCall =
   /** Per-slot statistics from the servers, answered with a `SlotStats` (domain/slots/slot-stats.ts). */
   | { readonly name: 'slotStats' }
-  /** The programs that use a node, answered with `ConnectedProgram`s (domain/programs/program-impact.ts). */
-  | { readonly name: 'programs'; readonly node: string }
   /** The cost of these moves, answered with a `MigrationEstimate` (domain/migration/migration-progress.ts). */
   | { readonly name: 'estimateMigration'; readonly moves: readonly Move[] };
 
@@ -149,8 +149,6 @@ export function parseToHost(v: unknown): ToHost | undefined {
     return action && { kind: 'call', id, call: { name: 'topology', action, ...finding } };
   }
   if (call.name === 'slotStats') return { kind: 'call', id, call: { name: 'slotStats' } };
-  if (call.name === 'programs' && typeof call.node === 'string')
-    return { kind: 'call', id, call: { name: 'programs', node: call.node } };
   if (call.name === 'remedy' && typeof call.id === 'number')
     return { kind: 'call', id, call: { name: 'remedy', id: call.id } };
   const moving = movingCall(call);
@@ -228,6 +226,8 @@ export type ToPage =
   | ({ readonly kind: 'open' } & WantedView)
   /** Findings, worst first. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'findings'; readonly findings: readonly Finding[] }
+  /** The user's programs. Until the first of these messages arrives, the page shows none. */
+  | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
   /** The topology no longer exists. */
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
@@ -318,6 +318,7 @@ export function parseToPage(raw: unknown): ToPage | undefined {
         (MOVE_FORMS.some((form) => form === v.form) &&
           (v.node === undefined || typeof v.node === 'string')))) ||
     (v.kind === 'findings' && Array.isArray(v.findings) && v.findings.every(isFinding)) ||
+    (v.kind === 'programs' && areConnectedPrograms(v.programs)) ||
     v.kind === 'gone' ||
     v.kind === 'engine' ||
     (v.kind === 'working' && Number.isSafeInteger(v.id)) ||

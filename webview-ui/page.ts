@@ -14,7 +14,7 @@ import { Calls } from './messages';
 import { closeForm, type FormDraft, openDraft, openForm, reopenForm } from './migration/draft';
 import { broken, gone, loading } from './notices';
 import { patch } from './patch';
-import { programsReport } from './programs';
+import { connectedPrograms, programsReport } from './programs';
 import { pulse } from './pulse';
 import { unfold } from './rail/activity';
 import { rail } from './rail/rail';
@@ -150,7 +150,7 @@ function content(): readonly Child[] {
       el(
         'div',
         { key: 'cols', class: 'cols' },
-        el('div', { key: 'stage', class: 'stage' }, pulse(scene), diagram(scene)),
+        el('div', { key: 'stage', class: 'stage' }, pulse(scene), diagram(scene), connectedPrograms(scene)),
         rail(scene),
       ),
     ),

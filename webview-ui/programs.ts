@@ -1,15 +1,19 @@
 import { programAdvice } from '../src/domain/programs/program-advice';
 import {
+  identityFacts,
   NO_PROGRAMS,
   PROGRAM_COLUMNS,
   type ProgramImpact,
   type ProgramsReport,
+  programName,
   programRow,
   programsOutcome,
 } from '../src/domain/programs/program-impact';
+import type { ConnectedProgram } from '../src/domain/programs/program-log';
+import { joinTexts, type Text } from '../src/domain/text';
 import { heading } from './controls';
-import { el, type VNode } from './elements';
-import { localize, t } from './l10n';
+import { type Child, el, type VNode } from './elements';
+import { clock, localize, number, t } from './l10n';
 import { statusIcon } from './marks';
 import { runningNote } from './rail/rail';
 import { reportBar } from './report-bar';
@@ -52,34 +56,79 @@ export function programsTable(programs: readonly ProgramImpact[]): VNode {
     heading('programs-title', t('Your programs'), undefined),
     programs.length === 0
       ? el('p', { class: 'dim' }, localize(NO_PROGRAMS))
-      : el(
-          'div',
-          { class: 'scroller', role: 'region', tabindex: '0', 'aria-label': t('Your programs') },
-          el(
-            'table',
-            {},
-            el(
-              'thead',
-              {},
-              el('tr', {}, ...PROGRAM_COLUMNS.map((column) => el('th', { scope: 'col' }, localize(column)))),
-            ),
-            el('tbody', {}, ...programs.map(row)),
-          ),
+      : table(
+          t('Your programs'),
+          PROGRAM_COLUMNS.map(localize),
+          programs.map((program) => ({ level: LEVELS[program.outcome], cells: programRow(program) })),
         ),
   );
 }
 
-function row(program: ProgramImpact): VNode {
-  const [name = '', ...cells] = programRow(program).map((cell) =>
-    typeof cell === 'string' ? cell : localize(cell),
-  );
-  const [, ...labels] = PROGRAM_COLUMNS.map(localize);
-  const level = LEVELS[program.outcome];
+/** Some clients give each connection a name of its own, which would make the list endless. */
+const MOST_CONNECTED = 20;
+
+/** A program that uses more nodes than this is shown with their number instead of their names. */
+const MOST_NAMED = 3;
+
+/** The programs that use the topology now, and those that a failure has driven away. Absent if there are none. */
+export function connectedPrograms({ connected }: Scene): Child {
+  if (connected.length === 0) return undefined;
+  const gone = connected.filter(({ goneAt }) => goneAt !== undefined);
+  // Rows stay where they are when a program is gone, unless it would be left out.
+  const shown = new Set([...new Set([...gone, ...connected])].slice(0, MOST_CONNECTED));
+  const rows = connected.filter((program) => shown.has(program)).map(connectedRow);
+  const aside = [
+    gone.length > 0 && t('{0} missing', gone.length),
+    shown.size < connected.length && t('showing {0} of {1}', shown.size, connected.length),
+  ].filter(Boolean);
   return el(
-    'tr',
-    {},
-    el('th', { scope: 'row' }, level && statusIcon(level), name),
-    // Narrow pages show the labels beside the values.
-    ...cells.map((words, i) => el('td', { 'data-label': labels[i] }, words)),
+    'section',
+    { key: 'programs', class: 'programs connected', 'aria-labelledby': 'programs-title' },
+    heading(
+      'programs-title',
+      t('Your programs'),
+      el('span', { key: 'aside', class: 'dim plain' }, aside.join(' · ')),
+    ),
+    table(t('Your programs'), [t('Program'), t('Client'), t('Connected to'), t('Connections')], rows),
+  );
+}
+
+function connectedRow(program: ConnectedProgram): Row {
+  const { connections, goneAt } = program;
+  const who = [programName(program), joinTexts(identityFacts(program), ' · ') ?? ''];
+  if (goneAt !== undefined)
+    return { level: 'error', cells: [...who, t('not seen since {0}', clock(goneAt)), number(0)] };
+  const nodes = Object.keys(connections);
+  const where = nodes.length > MOST_NAMED ? t('{0} nodes', nodes.length) : nodes.join(', ');
+  const count = Object.values(connections).reduce((sum, one) => sum + one, 0);
+  return { level: 'ok', cells: [...who, where, number(count)] };
+}
+
+interface Row {
+  readonly level: 'ok' | 'error' | undefined;
+  /** The program's name comes first. */
+  readonly cells: readonly (Text | string)[];
+}
+
+function table(label: string, columns: readonly string[], rows: readonly Row[]): VNode {
+  const row = ({ level, cells }: Row) => {
+    const [name, ...rest] = cells.map((cell) => (typeof cell === 'string' ? cell : localize(cell)));
+    return el(
+      'tr',
+      {},
+      el('th', { scope: 'row' }, level && statusIcon(level), name),
+      // Narrow pages show the labels beside the values.
+      ...rest.map((words, i) => el('td', { 'data-label': columns[i + 1] }, words)),
+    );
+  };
+  return el(
+    'div',
+    { class: 'scroller', role: 'region', tabindex: '0', 'aria-label': label },
+    el(
+      'table',
+      {},
+      el('thead', {}, el('tr', {}, ...columns.map((column) => el('th', { scope: 'col' }, column)))),
+      el('tbody', {}, ...rows.map(row)),
+    ),
   );
 }

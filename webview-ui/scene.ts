@@ -3,6 +3,7 @@ import type { Finding } from '../src/domain/findings/rule';
 import { nodeHealth } from '../src/domain/node-health';
 import { type Outage, outageOf } from '../src/domain/outage';
 import type { ProgramsReport } from '../src/domain/programs/program-impact';
+import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
 import { type Shard, type TopologyStructure, topologyStructure } from '../src/domain/topology';
@@ -36,6 +37,8 @@ export interface Scene {
   readonly migration: MigrationStatus;
   /** Worst first. */
   readonly findings: readonly Finding[];
+  /** The user's programs, including those that a failure has driven away. */
+  readonly connected: readonly ConnectedProgram[];
   readonly rail: RailView;
   readonly asTable: boolean;
   /** The drill whose report is shown instead of everything else. */
@@ -67,7 +70,7 @@ export interface PageActions {
 type Shown = Extract<PageState, { kind: 'shown' }>;
 
 export function makeScene(
-  { snapshot, engineName, tls, asOf, trouble, history, events, migration, findings }: Shown,
+  { snapshot, engineName, tls, asOf, trouble, history, events, migration, findings, connected }: Shown,
   { rail, asTable, drill }: ViewState,
   runningAction: Scene['runningAction'],
   act: PageActions,
@@ -89,6 +92,7 @@ export function makeScene(
     events,
     migration,
     findings,
+    connected,
     // If the selected node was removed, the rail shows the activity.
     rail: rail.kind === 'node' && !selected ? ACTIVITY : rail,
     asTable,

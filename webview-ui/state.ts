@@ -1,4 +1,5 @@
 import type { Finding } from '../src/domain/findings/rule';
+import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
 import type { MigrationStatus, PageUpdate, ToPage, UpdatedNode } from '../src/protocol';
@@ -24,6 +25,7 @@ export type PageState =
       readonly events: Events;
       readonly migration: MigrationStatus;
       readonly findings: readonly Finding[];
+      readonly connected: readonly ConnectedProgram[];
     }
   | { readonly kind: 'gone'; readonly name: string };
 
@@ -51,6 +53,7 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
         // Sent in separate messages after this one, if there are any.
         migration: {},
         findings: [],
+        connected: [],
       };
     }
     case 'update': {
@@ -68,6 +71,8 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
     }
     case 'findings':
       return state.kind === 'shown' ? { ...state, findings: message.findings } : state;
+    case 'programs':
+      return state.kind === 'shown' ? { ...state, connected: message.programs } : state;
     case 'gone':
       return { kind: 'gone', name: state.kind === 'shown' ? state.snapshot.name : '' };
     case 'engine':

@@ -14,8 +14,6 @@ import {
 import type { Application } from './application';
 import { runOperation } from './run-operation';
 
-export { connectedPrograms } from '../operations/observe-programs';
-
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function createBackup(
   app: Application,

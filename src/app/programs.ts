@@ -1,15 +1,11 @@
 import { errorMessage, Failure } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import { outageOf } from '../domain/outage';
-import {
-  type ConnectedProgram,
-  type ProgramsReport,
-  programsOutcome,
-} from '../domain/programs/program-impact';
+import { type ProgramsReport, programsOutcome } from '../domain/programs/program-impact';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
-import { observedRole, topologyStructure } from '../domain/topology';
-import { connectedPrograms, ProgramObserver } from '../operations/observe-programs';
+import { observedRole } from '../domain/topology';
+import { ProgramObserver } from '../operations/observe-programs';
 import { NotYet, waitUntil } from '../operations/wait';
 import type { Application } from './application';
 
@@ -131,20 +127,3 @@ export async function watchPrograms(
 /** The names of the nodes that say they are masters. */
 const mastersOf = ({ nodes }: TopologySnapshot): string[] =>
   nodes.filter((node) => observedRole(node) === 'master').map(({ name }) => name);
-
-/**
- * The programs that are connected to a data node, or to another node of its shard: after a failover they are there.
- * @throws Failure if the node no longer exists
- */
-export async function programsOf({ monitor }: Application, nodeId: string): Promise<ConnectedProgram[]> {
-  const { topology, node } = monitor.store.findNode(nodeId) ?? {};
-  if (!topology || !node) throw new Failure(text('This node no longer exists.'));
-  const shards = topologyStructure(topology).shards.map(({ master, replicas }) =>
-    master ? [master, ...replicas] : replicas,
-  );
-  const shard = shards.find((nodes) => nodes.some(({ id }) => id === nodeId)) ?? [node];
-  return connectedPrograms(
-    monitor,
-    shard.filter(({ container }) => container.state === 'running'),
-  );
-}

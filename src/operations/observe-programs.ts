@@ -2,12 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../domain/failure';
 import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
 import { parseInfo } from '../domain/parse/info';
-import {
-  type ConnectedProgram,
-  type ProgramImpact,
-  programImpacts,
-  programName,
-} from '../domain/programs/program-impact';
+import { type ProgramImpact, programImpacts, programName } from '../domain/programs/program-impact';
 import { type Look, ProgramLog } from '../domain/programs/program-log';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
@@ -74,30 +69,6 @@ async function lookAt(connection: NodeConnection, node: string): Promise<{ look:
     },
     tookMs: Number(/usec_per_call=([\d.]+)/.exec(listing)?.[1] ?? 0) / 1000,
   };
-}
-
-/**
- * The programs that are connected to some nodes now. Nodes that do not respond have none.
- * @throws Failure if a node no longer exists
- */
-export async function connectedPrograms(
-  monitor: EngineMonitor,
-  nodes: readonly NodeSnapshot[],
-): Promise<ConnectedProgram[]> {
-  const log = new ProgramLog();
-  await Promise.all(
-    nodes.map(async ({ id, name }) => {
-      const connection = await monitor.connectionTo(id);
-      await lookAt(connection, name).then(
-        ({ look }) => log.add(look),
-        (error: unknown) => monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`),
-      );
-    }),
-  );
-  return log.records.map(({ program, connections }) => ({
-    ...program,
-    connections: Object.fromEntries(connections),
-  }));
 }
 
 interface ObserverOptions {

@@ -45,6 +45,11 @@ export class Dashboard {
     return this.frame.locator('.shape').getByRole('button', { name: new RegExp(`^${node}: .*${words}`) });
   }
 
+  /** A row in the list of programs. */
+  program(name: string, says: string): Locator {
+    return this.frame.locator('.connected tr').filter({ hasText: name }).filter({ hasText: says });
+  }
+
   /** An entry in the activity. */
   happened(says: RegExp | string): Locator {
     return this.frame.locator('.activity .log > .entry').filter({ hasText: says });

@@ -1,8 +1,11 @@
 import { expect } from 'vitest';
+import { endPrograms, startPrograms } from '../engine/programs/run-program';
 import { Dashboard } from './dashboard';
 import { firstShard } from './handover';
 import { journey } from './journey';
 import { rowOf, seeRow } from './tree';
+
+endPrograms();
 
 journey('kill a master under Sentinel while a program writes, and read what it felt', 'drill', async (me) => {
   const { workbench, ground } = me;
@@ -11,6 +14,8 @@ journey('kill a master under Sentinel while a program writes, and read what it f
   await seeRow(workbench, topology.name, /healthy, .*3 of 3 sentinels agree/);
   const dashboard = await Dashboard.open(workbench, topology.name);
   await dashboard.health('3 of 3 sentinels agree').waitFor();
+  await startPrograms(topology, 'ioredis', 'node-redis-unhandled');
+  await dashboard.program('node-redis-unhandled', master.name).waitFor();
 
   // By the button one chooses the node, by the menu of a node in the picture it is chosen.
   await dashboard.button('Failure Drill…').click();
@@ -45,6 +50,8 @@ journey('kill a master under Sentinel while a program writes, and read what it f
   await dashboard.inReport('Back to the dashboard').click();
   const outcome = dashboard.happened(`${master.name} was killed: clients could not write for`);
   await outcome.waitFor();
+  await dashboard.program('node-redis-unhandled', 'not seen since').waitFor();
+  await dashboard.program('ioredis', topology.name).waitFor();
   await me.picture('6-outcome');
   await outcome.getByRole('button', { name: 'Open Report' }).click();
   await dashboard.report.waitFor();

@@ -301,31 +301,3 @@ test('what happened to a node stands beneath its facts', async () => {
   expect(await sentences(o)).toHaveLength(1);
   await o.close();
 });
-
-test('the programs that use a node are listed when asked for, and those that are gone stay', async () => {
-  const o = await open();
-  await o.show(sentinel());
-  await node(o, 'sessions-6379').click();
-  const asked = async () => (await calls(o)).filter(({ name }) => name === 'programs');
-  expect(await asked()).toEqual([]);
-  const list = rail(o).locator('details', { hasText: 'Connected programs' });
-  await list.locator('summary').click();
-  await expect.poll(asked).toMatchObject([{ name: 'programs', node: 'sessions/sessions-6379' }]);
-  const one = { name: 'billing', library: 'ioredis 6.0.0', user: 'default', host: '10.0.0.9' };
-  const answer = async (value: unknown) =>
-    o.send({ kind: 'reply', id: (await asked()).at(-1)?.id ?? 0, result: { ok: true, value } });
-  await answer([
-    { ...one, connections: { 'sessions-6379': 2 } },
-    { ...one, name: 'jobs', connections: { 'sessions-6379': 1, 'sessions-6380': 1 } },
-  ]);
-  await expect
-    .poll(() => list.locator('dd').allTextContents())
-    .toEqual(['2 · ioredis 6.0.0 · from 10.0.0.9', '1 · ioredis 6.0.0 · from 10.0.0.9']);
-  await expect.poll(async () => (await asked()).length).toBe(2);
-  await answer([{ ...one, name: 'jobs', connections: { 'sessions-6380': 2 } }]);
-  await expect
-    .poll(() => list.locator('dd').allTextContents())
-    .toEqual(['no longer connected', 'now connected to sessions-6380']);
-  expect(await o.offences()).toEqual([]);
-  await o.close();
-});

@@ -9,7 +9,7 @@ import type { Opened, Options } from './browse';
 import { pages } from './open-page';
 import { deck, shape } from './parts';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
-import { clusterDrill, drilled, drills, programs, sentinelDrill } from './snapshots/drill';
+import { clusterDrill, connected, drilled, drills, programs, sentinelDrill } from './snapshots/drill';
 import { crowdedSlot, lookAtHeat } from './snapshots/heat';
 import { fiveMinutes } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
@@ -73,6 +73,7 @@ const STATES: Readonly<Record<string, State>> = {
   'no-master': { snapshot: () => withNode(sentinel(), 'sessions-6379', stopped) },
   'cut-off': { snapshot: () => withNode(replication(), 'cache-6379', cutOff) },
   cluster: { snapshot: cluster },
+  programs: { snapshot: cluster, lookAt: (o) => o.send({ kind: 'programs', programs: connected }) },
   alone: { snapshot: () => replication(0) },
   hole: { snapshot: clusterWithHole, lookAt: showFindings },
   moving: { snapshot: movingSlots },

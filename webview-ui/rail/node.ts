@@ -21,7 +21,6 @@ import { ACTIVITY } from '../view-state';
 import { activityOf } from './activity';
 import { lagChart } from './lag-chart';
 import { nodeFacts } from './node-facts';
-import { nodePrograms } from './programs';
 import { masterFigures } from './replication-figures';
 import type { Fact } from './sentinel-views';
 
@@ -71,7 +70,6 @@ export function nodeRail(node: NodeSnapshot, scene: Scene): readonly Child[] {
         facts.filter((fact) => fact.seldom),
       ),
     ),
-    nodePrograms(node, scene),
     activityOf(node, scene),
   ];
 }

@@ -1,13 +1,7 @@
 import { formatCount, formatDuration } from '../format';
 import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
-import type { ProgramIdentity, ProgramRecord, Span } from './program-log';
-
-/** A program that is connected now. */
-export interface ConnectedProgram extends ProgramIdentity {
-  /** The number of its connections by the name of the node. */
-  readonly connections: Readonly<Record<string, number>>;
-}
+import type { ConnectedProgram, ProgramIdentity, ProgramRecord, Span } from './program-log';
 
 /** How a program that did not come back ended. */
 type Ending =
@@ -213,14 +207,14 @@ export const PROGRAM_COLUMNS = [
 ];
 
 /** Where a program's connections come from, and with what. */
-const identityFacts = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
+export const identityFacts = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
   ...(library === '' ? [] : [library]),
   ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
   text('from {0}', host),
 ];
 
 /** The connections of a program: how many, with which library, as whom and from where. */
-export const connectionFacts = (count: number, program: ProgramIdentity): Text | string =>
+const connectionFacts = (count: number, program: ProgramIdentity): Text | string =>
   joinTexts([`${count}`, ...identityFacts(program)], ' · ') ?? '';
 
 /** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
@@ -273,13 +267,14 @@ const isRecord = (v: unknown): v is Record<string, unknown> =>
 const isIdentity = (v: Record<string, unknown>): boolean =>
   [v.name, v.library, v.user, v.host].every((one) => typeof one === 'string');
 
-/** Whether an answer to the page is a list of connected programs. */
+/** Whether a value read from a message is a list of connected programs. */
 export const areConnectedPrograms = (v: unknown): v is readonly ConnectedProgram[] =>
   Array.isArray(v) &&
   v.every(
     (one) =>
       isRecord(one) &&
       isIdentity(one) &&
+      isAbsentOr('number', one.goneAt) &&
       isRecord(one.connections) &&
       Object.values(one.connections).every(Number.isFinite),
   );

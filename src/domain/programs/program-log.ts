@@ -3,6 +3,34 @@ import { type CommandCount, type ListedClient, OWN_CLIENT_NAME } from '../parse/
 /** What tells programs apart. Connections that have all of it in common belong to one program. */
 export type ProgramIdentity = Pick<ListedClient, 'name' | 'library' | 'user' | 'host'>;
 
+/** A program that is connected now, or was until a failure. */
+export interface ConnectedProgram extends ProgramIdentity {
+  /** The number of its connections by the name of the node. */
+  readonly connections: Readonly<Record<string, number>>;
+  /** Since when no responding node has listed it, ms since 1970. */
+  readonly goneAt?: number;
+}
+
+/** Equal for the connections of one program. */
+export const programKey = ({ name, library, user, host }: ProgramIdentity): string =>
+  JSON.stringify([name, library, user, host]);
+
+/** Turns the connections of each node into programs. */
+export function groupByProgram(
+  nodes: Iterable<{ readonly node: string; readonly clients: readonly ProgramIdentity[] }>,
+): ConnectedProgram[] {
+  const programs = new Map<string, ProgramIdentity & { connections: Record<string, number> }>();
+  for (const { node, clients } of nodes)
+    for (const client of clients) {
+      const { name, library, user, host } = client;
+      const key = programKey(client);
+      const program = programs.get(key) ?? { name, library, user, host, connections: {} };
+      program.connections[node] = (program.connections[node] ?? 0) + 1;
+      programs.set(key, program);
+    }
+  return [...programs.values()];
+}
+
 /** What one data node said about its clients at one moment. */
 export interface Look {
   /** Name of the node. */
@@ -70,7 +98,7 @@ const isIntroducingItself = ({ ageSeconds, command }: ListedClient): boolean =>
   ageSeconds < 1 && INTRODUCTION.test(command);
 
 /** Whether a connection belongs to a program, not to this extension, a sentinel, or another server. */
-const isProgram = (client: ListedClient): boolean => isForeign(client) && !isIntroducingItself(client);
+export const isProgram = (client: ListedClient): boolean => isForeign(client) && !isIntroducingItself(client);
 
 const isForeign = ({ name, kind, command }: ListedClient): boolean =>
   name !== OWN_CLIENT_NAME &&
@@ -168,8 +196,9 @@ export class ProgramLog {
     }
   }
 
-  #tracked({ name, library, user, host }: ListedClient): Tracked {
-    const key = JSON.stringify([name, library, user, host]);
+  #tracked(client: ListedClient): Tracked {
+    const { name, library, user, host } = client;
+    const key = programKey(client);
     const known = this.#programs.get(key);
     if (known) return known;
     const made: Tracked = {

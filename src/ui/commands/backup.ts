@@ -1,5 +1,5 @@
 import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
-import { connectedPrograms, createBackup, deleteBackups, restoreAnew, restoreBackup } from '../../app/backup';
+import { createBackup, deleteBackups, restoreAnew, restoreBackup } from '../../app/backup';
 import { type BackupList, listBackups } from '../../docker/volumes';
 import {
   type Backup,
@@ -17,6 +17,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { nameProblem } from '../../domain/validate-spec';
+import { connectedPrograms } from '../../monitor/connected-programs';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ensureListed } from '../../monitor/engine-sessions';
 import type { Command, CommandContext } from '../command-context';

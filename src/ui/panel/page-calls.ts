@@ -1,5 +1,4 @@
 import { estimateMigration, slotHeat } from '../../app/migration';
-import { programsOf } from '../../app/programs';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import type { HostCall, MigrationAction, MigrationCall, QueryCall } from '../../protocol';
@@ -37,12 +36,11 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
     return runMovingCall(context, topologyId, call);
   if (call.name === 'report')
     return (call.action === 'copyReport' ? copyReport : saveReport)(context, topologyId, call.drill);
-  if (call.name === 'node' || call.name === 'programs') {
+  if (call.name === 'node') {
     const { store } = context.monitor;
     const found = store.findNode(call.node) ?? store.findJoining(call.node);
     if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
-  if (call.name === 'programs') return programsOf(context, call.node);
   const id = `redisTopologyLab.${call.action}` as const;
   const args = call.name === 'node' ? [call.node, call.fault] : [topologyId, call.finding];
   const outcome = await runCommand(context, id, args, COMMANDS[id]);

@@ -2,6 +2,7 @@ import { deepEqual } from '../../domain/deep-equal';
 import type { Finding } from '../../domain/findings/rule';
 import type { HistoryData } from '../../domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress } from '../../domain/migration/migration-progress';
+import type { ConnectedProgram } from '../../domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { render, type Text, text } from '../../domain/text';
 import type { TimelineChange, TimelineEntry } from '../../domain/timeline/entry';
@@ -17,6 +18,8 @@ interface PageSource {
   readonly listed: boolean;
   readonly engine: EngineStatus;
   readonly now: number;
+  /** The same array until they change. */
+  readonly programs?: readonly ConnectedProgram[] | undefined;
 }
 
 /** Where the data comes from that is recorded over time. */
@@ -48,6 +51,7 @@ export class PageFeed {
   readonly #migration: MigrationFeed;
   readonly #findings: FindingsFeed;
   #sent: PageSnapshot | undefined;
+  #programs: readonly ConnectedProgram[] = [];
   #gone = false;
   #trouble = '';
 
@@ -69,7 +73,7 @@ export class PageFeed {
   }
 
   /** The messages that bring the page up to date; none if it already is. */
-  next({ topology, listed, engine, now }: PageSource): ToPage[] {
+  next({ topology, listed, engine, now, programs = [] }: PageSource): ToPage[] {
     const messages: ToPage[] = [];
     if (topology) {
       const present = forPage(topology);
@@ -86,6 +90,9 @@ export class PageFeed {
       if (first) this.#findings.forget();
       const findings = this.#findings.news(topology.id);
       if (findings) messages.push({ kind: 'findings', findings });
+      // A hydrated page has no programs.
+      if (!deepEqual(programs, first ? [] : this.#programs)) messages.push({ kind: 'programs', programs });
+      this.#programs = programs;
       this.#sent = present;
       this.#gone = false;
     } else if (listed && !this.#gone) {

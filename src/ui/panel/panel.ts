@@ -5,6 +5,7 @@ import { l10n } from 'vscode';
 import { pageHtml, type Shell } from '../../../webview-ui/shell';
 import { Cancelled, errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
+import { ProgramList } from '../../monitor/connected-programs';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import {
   type CallResult,
@@ -59,6 +60,8 @@ export class Panel implements vscode.Disposable {
   readonly #calls = new Map<number, NodeJS.Timeout>();
   /** The remedies offered to the page; each is identified by its position. */
   readonly #remedies: Remedy[] = [];
+  /** Kept only while the page is visible: nobody polls the nodes otherwise, so failures would be missed. */
+  #programs: ProgramList | undefined;
   #timer: NodeJS.Timeout | undefined;
   #wanted: WantedView | undefined;
   #ready = false;
@@ -107,6 +110,7 @@ export class Panel implements vscode.Disposable {
   /** Stops serving the page. The panel itself is closed by VS Code or {@link Panels}. */
   dispose(): void {
     clearTimeout(this.#timer);
+    this.#programs?.dispose();
     for (const timer of this.#calls.values()) clearInterval(timer);
     this.#options.monitor.attention(this.#who, undefined);
     vscode.Disposable.from(...this.#subscriptions).dispose();
@@ -122,6 +126,8 @@ export class Panel implements vscode.Disposable {
     if (visible === this.#visible) return;
     this.#visible = visible;
     this.#options.monitor.attention(this.#who, visible ? this.#id : undefined);
+    this.#programs?.dispose();
+    this.#programs = visible ? new ProgramList(this.#options.monitor, () => this.#soon()) : undefined;
     if (visible) {
       this.#soon();
       return;
@@ -141,7 +147,8 @@ export class Panel implements vscode.Disposable {
   #news(): ToPage[] {
     const { store, now } = this.#options.monitor;
     const topology = store.get(this.#id);
-    return this.#feed.next({ topology, listed: store.listed, engine: store.engine, now: now() });
+    const programs = topology && this.#programs?.update(topology);
+    return this.#feed.next({ topology, listed: store.listed, engine: store.engine, now: now(), programs });
   }
 
   #soon(): void {

@@ -8,10 +8,11 @@ import { planFailover } from '../../../src/domain/failover/plan-failover';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
 import type { Spec } from '../../../src/domain/spec';
 import { topologyStructure } from '../../../src/domain/topology';
+import { connectedPrograms, ProgramList } from '../../../src/monitor/connected-programs';
 import { Timelines } from '../../../src/monitor/timelines';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { connectedPrograms, ProgramObserver } from '../../../src/operations/observe-programs';
+import { ProgramObserver } from '../../../src/operations/observe-programs';
 import { cli } from '../cli/command-line';
 import { ensureStockClients } from '../connection-code/client-programs';
 import { CORE } from '../core';
@@ -90,6 +91,28 @@ test(
     }
   },
 );
+
+test('the list of programs shows who follows a failover, and who does not come back', ALL, async () => {
+  const t = await create('sentinel', 'redis:8.6', { downAfterMs: 2000 });
+  await startPrograms(t, 'ioredis', 'ioredis-fixed');
+  const list = new ProgramList(bed.monitor, () => {});
+  const listed = async () =>
+    list
+      .update((await bed.monitor.askAll(t.id)) ?? t)
+      .map(({ name, connections, goneAt }) => [name, goneAt ? 'gone' : Object.keys(connections).join()])
+      .sort();
+  const master = topologyStructure(t).shards[0]?.master;
+  await expect.poll(listed, { interval: 500 }).toEqual([
+    ['ioredis', master?.name],
+    ['ioredis-fixed', master?.name],
+  ]);
+  await killContainer(await bed.engine(), master?.container.id ?? '', 'SIGKILL');
+  const replicas = topologyStructure(t).shards[0]?.replicas.map(({ name }) => name) ?? [];
+  await expect.poll(listed, { interval: 500, timeout: 60_000 }).toEqual([
+    ['ioredis', expect.toBeOneOf(replicas)],
+    ['ioredis-fixed', 'gone'],
+  ]);
+});
 
 test('the command line reports on programs if it is asked to', ALL, async () => {
   const t = await create('cluster', 'redis:8.0');

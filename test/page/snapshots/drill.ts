@@ -1,5 +1,6 @@
 import type { ClientImpact, DrillReport, Occurrence } from '../../../src/domain/drill/drill-result';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
+import type { ConnectedProgram } from '../../../src/domain/programs/program-log';
 import { text } from '../../../src/domain/text';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { NOW } from './nodes';
@@ -169,4 +170,23 @@ export const drills: readonly TimelineEntry[] = [
     })),
   }),
   drilled(sentinelDrill),
+];
+
+/** The programs of a cluster, one of which is missing. */
+export const connected: readonly ConnectedProgram[] = [
+  {
+    name: 'billing',
+    library: 'ioredis 6.0.0',
+    user: 'default',
+    host: '10.0.0.9',
+    connections: { 'orders-7000': 2, 'orders-7001': 1, 'orders-7002': 1 },
+  },
+  { name: 'mailer', library: 'redis-py 5.2.1', user: 'app', host: '10.0.0.9', connections: {}, goneAt: NOW },
+  {
+    name: '',
+    library: '',
+    user: 'default',
+    host: '10.0.0.7',
+    connections: { 'orders-7000': 1, 'orders-7001': 1, 'orders-7002': 1, 'orders-7003': 1 },
+  },
 ];

@@ -1,7 +1,7 @@
 import { countsPerSlot, isSlotHeat, type SlotMetric } from '../../../src/domain/slots/slot-stats';
-import { Poller } from '../../poller';
 import type { Scene } from '../../scene';
 import { choices, type Heat, heatOf, type Shown, type SlotStatsState } from './metric';
+import { Poller } from './poller';
 
 const watch = new Poller(isSlotHeat);
 let shown: Shown = 'owners';

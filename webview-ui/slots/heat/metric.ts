@@ -7,7 +7,7 @@ import {
   type SlotStats,
 } from '../../../src/domain/slots/slot-stats';
 import { number, t } from '../../l10n';
-import type { Polled } from '../../poller';
+import type { Polled } from './poller';
 
 export type SlotStatsState = Polled<SlotStats>;
 

@@ -1,9 +1,9 @@
 import { type Child, el, type VNode } from '../../elements';
 import { t } from '../../l10n';
 import { statusIcon } from '../../marks';
-import { PAUSE_MS } from '../../poller';
 import type { HeatView } from './heat';
 import { type Heat, type SlotStatsState, valueWords } from './metric';
+import { PAUSE_MS } from './poller';
 
 type Looked = NonNullable<HeatView['looked']>;
 

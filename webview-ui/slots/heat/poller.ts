@@ -1,5 +1,5 @@
-import type { CallResult } from '../src/protocol';
-import { t } from './l10n';
+import type { CallResult } from '../../../src/protocol';
+import { t } from '../../l10n';
 
 /** Delay between an answer and the next query, ms. Rates are averages over this interval. */
 export const PAUSE_MS = 3000;

@@ -1,0 +1,142 @@
+import { deepEqual } from '../domain/deep-equal';
+import { errorMessage } from '../domain/failure';
+import { parseClientList } from '../domain/parse/client-list';
+import {
+  type ConnectedProgram,
+  groupByProgram,
+  isProgram,
+  type ProgramIdentity,
+  programKey,
+} from '../domain/programs/program-log';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type { EngineMonitor } from './engine-monitor';
+
+type Monitor = Pick<EngineMonitor, 'connectionTo' | 'log' | 'now'>;
+
+/**
+ * Time between two listings of a node's clients, ms. Listing thousands of connections blocks a server for milliseconds,
+ * so it is rare while their number, which every poll reports anyway, stays the same.
+ */
+const EVERY_MS = { changing: 2000, steady: 30_000 };
+
+/** A program that disconnects this soon after its node failed or changed its role probably did so because of that. ms */
+const AFFECTED_MS = 60_000;
+
+/** How long such a program stays in the list: as long as the dashboard's chart shows the failure. ms */
+const REMEMBERED_MS = 5 * 60_000;
+
+/** The program behind each connection to a node; undefined if the node does not list them. */
+async function programsOn(monitor: Monitor, node: NodeSnapshot): Promise<ProgramIdentity[] | undefined> {
+  try {
+    const connection = await monitor.connectionTo(node.id);
+    return parseClientList(String(await connection.run(['CLIENT', 'LIST']))).filter(isProgram);
+  } catch (error) {
+    // Polling reports a node that does not respond, and a user may lack the permission.
+    monitor.log.debug(`programs on ${node.name}: ${errorMessage(error)}`);
+    return undefined;
+  }
+}
+
+/** The programs that are connected to some nodes now. Nodes that do not respond have none. */
+export async function connectedPrograms(
+  monitor: Monitor,
+  nodes: readonly NodeSnapshot[],
+): Promise<ConnectedProgram[]> {
+  const listed = nodes.map(async (node) => ({
+    node: node.name,
+    clients: (await programsOn(monitor, node)) ?? [],
+  }));
+  return groupByProgram(await Promise.all(listed));
+}
+
+/** What is known of the clients of a responding data node. */
+interface Listing {
+  readonly node: string;
+  /** The server process and its role. If either changes, its clients are affected. */
+  readonly tenure: string;
+  clients: readonly ProgramIdentity[];
+  /** The number of connections that the node reported before it was last asked. */
+  count?: number;
+  /** Whether that number was the same the time before. A new connection is not counted until it has introduced itself. */
+  steady?: boolean;
+  askedAt?: number;
+  asking?: boolean;
+}
+
+/** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
+export class ProgramList {
+  readonly #monitor: Monitor;
+  #onListed: (() => void) | undefined;
+  /** By node id. */
+  #listings = new Map<string, Listing>();
+  /** When a program's node last failed or changed its role, by the program's key. */
+  readonly #affectedAt = new Map<string, number>();
+  #programs: readonly ConnectedProgram[] = [];
+  #stale = false;
+
+  /** @param onListed called when a node has listed its clients, after which {@link update} may return something new */
+  constructor(monitor: Monitor, onListed: () => void) {
+    this.#monitor = monitor;
+    this.#onListed = onListed;
+  }
+
+  /**
+   * Asks the nodes that are due, without waiting for them.
+   * @returns the programs as of the answers so far; the same array until they change
+   */
+  update({ nodes }: TopologySnapshot): readonly ConnectedProgram[] {
+    const now = this.#monitor.now();
+    const before = this.#listings;
+    this.#listings = new Map();
+    for (const node of nodes) {
+      if (node.answer.kind !== 'data') continue;
+      const { server, replication } = node.answer;
+      const tenure = `${server.runId} ${replication.role}`;
+      const known = before.get(node.id);
+      const clients = known?.clients ?? [];
+      const listing = known?.tenure === tenure ? known : { node: node.name, tenure, clients };
+      this.#listings.set(node.id, listing);
+      void this.#askIfDue(node, listing, server.connectedClients, now);
+    }
+    for (const [id, listing] of before) {
+      if (this.#listings.get(id) === listing) continue;
+      for (const client of listing.clients) this.#affectedAt.set(programKey(client), now);
+      this.#stale = true;
+    }
+    for (const [key, at] of this.#affectedAt) if (now - at > AFFECTED_MS) this.#affectedAt.delete(key);
+    if (this.#stale || this.#programs.some(({ goneAt }) => goneAt !== undefined)) this.#regroup(now);
+    return this.#programs;
+  }
+
+  /** Answers that are still on their way are no longer reported. */
+  dispose(): void {
+    this.#onListed = undefined;
+  }
+
+  async #askIfDue(node: NodeSnapshot, listing: Listing, count: number, now: number): Promise<void> {
+    const same = count === listing.count;
+    const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
+    if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
+    Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
+    const clients = await programsOn(this.#monitor, node);
+    listing.asking = false;
+    if (!clients) return;
+    listing.clients = clients;
+    this.#stale = true;
+    this.#onListed?.();
+  }
+
+  #regroup(now: number): void {
+    this.#stale = false;
+    const connected = groupByProgram(this.#listings.values());
+    const keys = new Set(connected.map(programKey));
+    const gone = this.#programs.flatMap((program) => {
+      const key = programKey(program);
+      const goneAt = program.goneAt ?? (this.#affectedAt.has(key) ? now : undefined);
+      if (keys.has(key) || goneAt === undefined || now - goneAt > REMEMBERED_MS) return [];
+      return { ...program, connections: {}, goneAt };
+    });
+    const all = [...connected, ...gone].sort((a, b) => programKey(a).localeCompare(programKey(b)));
+    if (!deepEqual(all, this.#programs)) this.#programs = all;
+  }
+}

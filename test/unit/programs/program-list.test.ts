@@ -1,0 +1,78 @@
+import { setImmediate as answered } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { silentLog } from '../../../src/domain/log';
+import type { Answer } from '../../../src/domain/snapshot';
+import { ProgramList } from '../../../src/monitor/connected-programs';
+import { master, observed, topology } from '../domain/observed';
+
+const DOWN: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
+
+/** One node, polled once a second, with a connection for each name. */
+function setUp() {
+  let now = 0;
+  let names: readonly string[] = [];
+  const run = vi.fn(async () =>
+    names.map((name, i) => `id=${i} addr=10.0.0.9:${i} name=${name} age=5 flags=N cmd=get`).join('\n'),
+  );
+  const list = new ProgramList(
+    { connectionTo: async () => ({ run }) as never, log: silentLog, now: () => now },
+    () => {},
+  );
+  const answerOf = (runId: string): Answer => {
+    const usual = master() as Extract<Answer, { kind: 'data' }>;
+    return { ...usual, server: { ...usual.server, runId, connectedClients: names.length } };
+  };
+  async function after(seconds: number, connected: readonly string[] | 'down', runId = 'first') {
+    names = connected === 'down' ? [] : connected;
+    const snapshot = topology('replication', [observed(0, connected === 'down' ? DOWN : answerOf(runId))]);
+    for (let i = 0; i < seconds; i++) {
+      now += 1000;
+      list.update(snapshot);
+      await answered();
+    }
+    return list.update(snapshot).map(({ name, connections, goneAt }) => [name, goneAt ?? connections]);
+  }
+  return { after, run };
+}
+
+test('clients are listed when their number changes, and otherwise twice a minute', async () => {
+  const { after, run } = setUp();
+  expect(await after(5, ['shop', 'shop', 'redis-topology-lab'])).toEqual([['shop', { n0: 2 }]]);
+  run.mockClear();
+  await after(60, ['shop', 'shop', 'redis-topology-lab']);
+  expect(run).toHaveBeenCalledTimes(2);
+  expect(await after(2, ['jobs'])).toEqual([['jobs', { n0: 1 }]]);
+});
+
+test('a program that ends while all is well leaves the list', async () => {
+  const { after } = setUp();
+  await after(3, ['shop']);
+  expect(await after(3, [])).toEqual([]);
+});
+
+test('a program that is missing after a failure stays until it is back, or for five minutes', async () => {
+  const { after } = setUp();
+  await after(3, ['jobs', 'shop']);
+  expect(await after(1, 'down')).toEqual([
+    ['jobs', 4000],
+    ['shop', 4000],
+  ]);
+  expect(await after(295, ['shop'], 'second')).toEqual([
+    ['jobs', 4000],
+    ['shop', { n0: 1 }],
+  ]);
+  expect(await after(10, [], 'second')).toEqual([]);
+});
+
+test('a restart between two polls counts as a failure', async () => {
+  const { after } = setUp();
+  await after(3, ['shop']);
+  expect(await after(1, [], 'second')).toEqual([['shop', 4000]]);
+});
+
+test('nobody is reported missing because a node refuses to list its clients', async () => {
+  const { after, run } = setUp();
+  await after(3, ['shop']);
+  run.mockRejectedValue(new Error('NOPERM'));
+  expect(await after(3, ['shop', 'shop'])).toEqual([['shop', { n0: 1 }]]);
+});

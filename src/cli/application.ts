@@ -15,6 +15,8 @@ export interface EngineOptions {
   readonly engine?: string | undefined;
   /** The address on which ports are published. */
   readonly publishOn?: string | undefined;
+  /** Whether the network between the machines of a Swarm is encrypted. */
+  readonly encryptNetwork?: boolean | undefined;
   /** Whether to include topologies that Topology Lab did not create. That takes longer. */
   readonly discovery?: boolean;
   /** Called when the built-in engine was started without having been asked for. */
@@ -23,12 +25,12 @@ export interface EngineOptions {
 
 /** The application without an editor. The engine is contacted when it is first needed. */
 export function createApplication(options: EngineOptions, log: Log): ClosableApplication {
-  const { publishOn = USUAL_CONTAINERS.publishOn, discovery = false } = options;
+  const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
   const monitor = new EngineMonitor({
     endpoint: () => findEndpoint(options, log),
     log,
     discovery: () => ({ enabled: discovery, ignore: [] }),
-    containers: () => ({ ...USUAL_CONTAINERS, publishOn }),
+    containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),
   });
   return applicationOn(monitor, `redis-topology-lab (${hostname()}, process ${process.pid})`, version);
 }

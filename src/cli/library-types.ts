@@ -41,6 +41,8 @@ export interface TopologyOptions {
    * require a password: everyone who can reach that machine can connect.
    */
   readonly publishOn?: string;
+  /** Encrypts the traffic between the machines of a Swarm with IPsec. */
+  readonly encryptNetwork?: boolean;
   /** Cancels the creation. */
   readonly signal?: AbortSignal;
   /** Called at the start of each step of every operation. */

@@ -17,8 +17,8 @@ import { demandReachable, demandTopology } from './topologies';
 import { randomName, specOf } from './topology-fields';
 
 export const startTopology: typeof StartTopology = async (options = {}) => {
-  const { engine, publishOn, signal = NEVER, onStep, ...fields } = options;
-  const app = createApplication({ engine, publishOn }, silentLog);
+  const { engine, publishOn, encryptNetwork, signal = NEVER, onStep, ...fields } = options;
+  const app = createApplication({ engine, publishOn, encryptNetwork }, silentLog);
   const operation: OperationContext = {
     signal: NEVER,
     step: (what) => onStep?.(say(what)),

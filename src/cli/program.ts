@@ -24,6 +24,7 @@ import {
 interface CommonOptions {
   readonly engine?: string;
   readonly publishOn?: string;
+  readonly encryptNetwork?: true;
   readonly json?: true;
   readonly verbose?: true;
   /** ms */
@@ -204,6 +205,7 @@ export const program = new Command('redis-topology-lab')
     `Docker context, address, “${BUILT_IN}”, or “${SWARM}” and a context (default: as docker does)`,
   )
   .option('--publish-on <address>', 'address on which ports are published (default: 127.0.0.1)')
+  .option('--encrypt-network', 'encrypt the traffic between the machines of a Swarm')
   .option('--json', 'print results as JSON')
   .option('--verbose', 'print every step and the log to standard error')
   .option('--timeout <duration>', 'give up after this time, such as 90s or 10m', duration)

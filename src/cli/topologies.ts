@@ -8,7 +8,7 @@ import { plainFinding, plainTopology } from '../app/plain-topology';
 import { builtInFolder } from '../docker/built-in-engine';
 import { publishedAt } from '../domain/addresses';
 import { environmentOf, PASSWORD_VARIABLE } from '../domain/connection-code/connection-info';
-import { machineWarnings } from '../domain/create/placement';
+import { isEncrypted, machineWarnings } from '../domain/create/placement';
 import { describeNode, describeShape } from '../domain/describe';
 import { Failure } from '../domain/failure';
 import { evaluateNow } from '../domain/findings/evaluate-rules';
@@ -77,11 +77,11 @@ export async function up(
 /** Prints what could go wrong between the machines of a Swarm that a new topology is spread over. */
 export async function warnOfMachines(
   { app, out }: Pick<Invocation, 'app' | 'out'>,
-  { tls }: Spec,
+  spec: Spec,
 ): Promise<void> {
   const { machines, machineFacts } = await app.monitor.connect();
   const used = machineFacts.filter(({ name }) => machines.includes(name));
-  for (const { what, detail } of machineWarnings(used, tls === true))
+  for (const { what, detail } of machineWarnings(used, isEncrypted(spec, app.monitor.containerSettings())))
     out.note(`${SIGNS.warning} ${say(what)}. ${say(detail)}`);
 }
 

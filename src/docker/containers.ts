@@ -385,6 +385,8 @@ export interface ContainerSettings {
   readonly pidsLimit: number;
   /** The address on the engine's host where ports are published. */
   readonly publishOn: string;
+  /** Whether Docker encrypts the traffic between containers on different machines of a Swarm. */
+  readonly encryptNetwork?: boolean | undefined;
 }
 
 /** Defaults: no limits, and ports reachable only from the engine's host. */

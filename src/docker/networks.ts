@@ -86,6 +86,13 @@ interface TopologyNetwork {
   readonly gateway: string;
 }
 
+interface NetworkOptions {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Whether traffic between the machines of a Swarm goes through IPsec. A single engine has no such traffic. */
+  readonly encrypted?: boolean | undefined;
+}
+
 interface Addresses {
   readonly subnet: string;
   readonly gateway: string;
@@ -102,7 +109,7 @@ const ATTEMPTS = 5;
  */
 export async function createTopologyNetwork(
   engine: Engine,
-  options: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
+  options: NetworkOptions,
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
   for (let attempt = 1; ; attempt++) {
@@ -122,7 +129,7 @@ export async function createTopologyNetwork(
 
 async function letEngineChoose(
   engine: Engine,
-  options: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
+  options: NetworkOptions,
   signal: AbortSignal | undefined,
 ): Promise<Addresses> {
   const { id } = await make(engine, options, undefined);
@@ -148,7 +155,7 @@ async function letEngineChoose(
 /** The caller's signal is not passed on: an aborted request may still have created the network. */
 async function make(
   engine: Engine,
-  options: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
+  options: NetworkOptions,
   addresses: Addresses | undefined,
 ): Promise<Addresses & { id: string }> {
   const what = text('Network {0} could not be created', options.name);
@@ -158,6 +165,7 @@ async function make(
     CheckDuplicate: true,
     Driver: 'bridge',
     Labels: { ...options.labels },
+    ...(options.encrypted && engine.machines.length > 0 && { Options: { encrypted: '' } }),
     ...(addresses ? { IPAM: { Driver: 'default', Config: [toConfig(addresses)] } } : {}),
   };
   try {
@@ -177,10 +185,7 @@ function toConfig({ subnet, gateway }: Addresses): { Subnet: string; Gateway: st
 }
 
 /** Cleans up after a timeout, since the engine may have created the network after all. Ours has all our labels. */
-async function removeLate(
-  engine: Engine,
-  { name, labels }: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
-): Promise<void> {
+async function removeLate(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
   const ours = (row: NetworkRow): boolean =>
     Object.entries(labels).every(([key, value]) => row.labels[key] === value);
   const late = (await listTopologyNetworks(engine)).filter((row) => row.name === name && ours(row));

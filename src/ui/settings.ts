@@ -22,6 +22,8 @@ const PIDS = 'container.pidsLimit';
 
 const PUBLISH_ON = 'container.publishOn';
 
+const ENCRYPT_NETWORK = 'container.encryptNetwork';
+
 const BLOCK_BUDGET = 'migration.blockBudgetMs';
 
 /** The extension's settings. Values are read on every call, never cached. */
@@ -65,13 +67,14 @@ export const settings = {
     return Math.min(Math.max(asked, 1), 1000);
   },
 
-  /** Limits and publishing address for every new container. */
+  /** Limits and network settings for every new container. */
   containers(): ContainerSettings {
     const asked = workspace.getConfiguration(SECTION);
     return {
       memoryMb: asked.get<number>(MEMORY, USUAL_CONTAINERS.memoryMb),
       pidsLimit: asked.get<number>(PIDS, USUAL_CONTAINERS.pidsLimit),
       publishOn: asked.get<string>(PUBLISH_ON, USUAL_CONTAINERS.publishOn),
+      encryptNetwork: asked.get<boolean>(ENCRYPT_NETWORK),
     };
   },
 

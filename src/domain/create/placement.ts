@@ -1,5 +1,6 @@
-import { isPublic } from '../addresses';
+import { isLoopback, isPublic } from '../addresses';
 import type { IntendedRole, NodeSnapshot } from '../snapshot';
+import type { Spec } from '../spec';
 import { type Text, text } from '../text';
 
 /** A node, as far as its machine depends on it. */
@@ -31,15 +32,24 @@ export interface MachineFacts {
   readonly version: string;
 }
 
-/** What to know about machines before a topology is spread over them. @param tls whether the topology uses TLS */
+/** Whether all traffic of a new topology is encrypted. An encrypted network does not cover published ports. */
+export const isEncrypted = (
+  { tls }: Pick<Spec, 'tls'>,
+  {
+    encryptNetwork,
+    publishOn,
+  }: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
+): boolean => tls === true || (encryptNetwork === true && isLoopback(publishOn));
+
+/** What to know about machines before a topology is spread over them. @param encrypted see {@link isEncrypted} */
 export function machineWarnings(
   machines: readonly MachineFacts[],
-  tls: boolean,
+  encrypted: boolean,
 ): { readonly what: Text; readonly detail: Text }[] {
   if (machines.length < 2) return [];
   const warnings = [];
   const exposed = machines.filter(({ address }) => isPublic(address)).map(({ name }) => name);
-  if (exposed.length > 0 && !tls)
+  if (exposed.length > 0 && !encrypted)
     warnings.push({
       what: text('Data and passwords may cross the internet unencrypted'),
       detail: text('Turn on TLS under More options. Machines with a public address: {0}', exposed.join(', ')),

@@ -51,7 +51,9 @@ async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal):
       text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),
       {
         why,
-        next: text('Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm.'),
+        next: text(
+          'Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm. An encrypted network also needs IP protocol 50 (ESP), and kernels that support IPsec.',
+        ),
         remedies: ['retry'],
       },
     );

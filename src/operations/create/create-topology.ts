@@ -74,13 +74,14 @@ export async function createTopology(
   const secrets = { ...given, ...ownSecrets(spec, id, monitor, engine) };
   monitor.beginMaking(id, secrets);
   const connections: NodeConnection[] = [];
+  const containers = monitor.containerSettings();
   let proven = false;
   try {
+    const network = { labels: { topology: id, name: spec.name, file }, encrypted: containers.encryptNetwork };
     const [plan, start] = await allOrFirstError([
-      prepare(engine, places, { topology: id, name: spec.name, file }, spec, secrets, operation),
+      prepare(engine, places, network, spec, secrets, operation),
       serverStartOf(engine, spec.image, operation.signal),
     ]);
-    const containers = monitor.containerSettings();
     const launching = { ...plan, topologyId: id, file, start, containers, addition: undefined };
     const nodes = await launchNodes(engine, launching, secrets, operation, connections);
     await checkNetwork(engine, nodes, [], operation);
@@ -126,14 +127,18 @@ function refuseBadSpec(monitor: EngineMonitor, machines: readonly string[], spec
 async function prepare(
   engine: Engine,
   machines: readonly string[],
-  labels: TopologyLabels,
+  { labels, encrypted }: { readonly labels: TopologyLabels; readonly encrypted: boolean | undefined },
   spec: Spec,
   secrets: Secrets,
   operation: OperationContext,
 ): Promise<Plan> {
   operation.step(text('Creating the network {0}', spec.name));
   const [network, server] = await allOrFirstError([
-    createTopologyNetwork(engine, { name: spec.name, labels: writeTopologyLabels(labels) }, operation.signal),
+    createTopologyNetwork(
+      engine,
+      { name: spec.name, labels: writeTopologyLabels(labels), encrypted },
+      operation.signal,
+    ),
     serverVersionOf(engine, spec.image, operation.signal),
   ]);
   if (spec.auth === 'users' && !knowsRules(server)) {

@@ -1,10 +1,11 @@
 import { window } from 'vscode';
-import { machineWarnings } from '../../domain/create/placement';
+import { isEncrypted, machineWarnings } from '../../domain/create/placement';
 import { Cancelled } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { describePlacement } from '../../domain/spec-summary';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { localize, t } from '../localize';
+import { settings } from '../settings';
 import { type Draft, firstDraft, surroundingsOf, type WizardContext } from './draft';
 import { imageStep, nameStep } from './name-image';
 import { createItem, optionsMenu } from './options';
@@ -107,7 +108,7 @@ function machineItems({ spec, machines }: Draft, context: WizardContext): Choice
       description: t('They must reach each other on ports 2377, 7946 and 4789'),
       detail: placement.map(localize).join(' · '),
     },
-    ...machineWarnings(facts, spec.tls === true).map(({ what, detail }) => ({
+    ...machineWarnings(facts, isEncrypted(spec, settings.containers())).map(({ what, detail }) => ({
       value: 'machines' as const,
       label: `$(warning) ${localize(what)}`,
       detail: localize(detail),

@@ -131,10 +131,14 @@ test('clients feel drills that disconnect a master on another machine, which kee
 }, 240_000);
 
 /** Runs the command line on the Swarm. */
-async function succeeds(...args: string[]): Promise<void> {
+function onSwarm(...args: string[]) {
   vi.stubEnv('DOCKER_CONFIG', config);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await cli(...args, '--engine', 'swarm:machine-1')).toMatchObject({ code: 0, stderr: '' });
+  return cli(...args, '--engine', 'swarm:machine-1');
+}
+
+async function succeeds(...args: string[]): Promise<void> {
+  expect(await onSwarm(...args)).toMatchObject({ code: 0, stderr: '' });
 }
 
 test('the command line creates a topology on all machines, and its exported script runs on one', async () => {
@@ -154,6 +158,18 @@ test('the command line creates a topology on all machines, and its exported scri
   await expect.poll(info, { timeout: 20_000 }).toContain('connected_slaves:2');
   await run('docker', ['rm', '-f', ...blueprint.nodes.map((node) => node.name)], options);
   await run('docker', ['network', 'rm', blueprint.name], options);
+}, 180_000);
+
+test('an encrypted network uses IPsec; where the kernel lacks it, nothing is created', async () => {
+  const up = ['up', 'secret', '--shape', 'replication', '--image', IMAGE, '--encrypt-network'];
+  if (await swarm.hasIpsec()) {
+    await succeeds(...up);
+    for (const machine of swarm.machines) expect(await machine.encryptedPackets()).toBeGreaterThan(0);
+    await succeeds('down', 'secret');
+  } else {
+    expect(await onSwarm(...up)).toMatchObject({ code: 1, stderr: expect.stringContaining('support IPsec') });
+  }
+  for (const machine of swarm.machines) expect(await machine.docker('ps', '-aq')).toBe('');
 }, 180_000);
 
 test('the replica of a removed master follows a master on another machine', async () => {

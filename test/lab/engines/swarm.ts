@@ -50,6 +50,15 @@ export class Swarm {
     await docker('use', this.manager.name);
   }
 
+  /** Whether this kernel can encrypt packets with ESP, as Docker's encrypted networks need. Minimal ones cannot. */
+  async hasIpsec(): Promise<boolean> {
+    const state = 'xfrm state add src 127.0.0.1 dst 127.0.0.2 proto esp spi 1 aead rfc4106(gcm(aes))'.split(
+      ' ',
+    );
+    const { code } = await tryRun('ip', ['-n', this.#cable, ...state, `0x${'ab'.repeat(20)}`, '64'], LIMITS);
+    return code === 0;
+  }
+
   get manager(): Machine {
     const [first] = this.machines;
     if (!first) throw new Error('a Swarm without machines');
@@ -141,6 +150,13 @@ class Machine {
   async plugIn(): Promise<void> {
     await run('ip', ['-n', this.#cable, 'link', 'set', this.name, 'up'], LIMITS);
     this.#service?.send('SIGCONT');
+  }
+
+  /** How many packets it has encrypted or decrypted with IPsec. */
+  async encryptedPackets(): Promise<number> {
+    const states = await run('ip', ['-n', this.namespace, '-s', 'xfrm', 'state'], LIMITS);
+    const counts = [...states.matchAll(/lifetime current:\s+\d+\(bytes\), (\d+)\(packets\)/g)];
+    return counts.reduce((sum, [, packets]) => sum + Number(packets), 0);
   }
 
   /** Drops what arrives for a UDP port, as a firewall does. @returns a function that opens the port again */

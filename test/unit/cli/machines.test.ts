@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { type Invocation, warnOfMachines } from '../../../src/cli/topologies';
+import { USUAL_CONTAINERS } from '../../../src/docker/containers';
 import { defaultSpec } from '../../../src/domain/spec';
 
 test('machines with a public address cause a warning that names the option, unless they get no nodes', async () => {
@@ -8,7 +9,10 @@ test('machines with a public address cause a warning that names the option, unle
     { name: 'two', address: '203.0.113.2', version: '27.3.1' },
     { name: 'silent', address: '203.0.113.3', version: '20.10.24' },
   ];
-  const monitor = { connect: async () => ({ machines: ['one', 'two'], machineFacts }) };
+  const monitor = {
+    connect: async () => ({ machines: ['one', 'two'], machineFacts }),
+    containerSettings: () => USUAL_CONTAINERS,
+  };
   const note = vi.fn();
   await warnOfMachines(
     { app: { monitor }, out: { note } } as unknown as Invocation,

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { firstOnEachMachine, machineWarnings, placeNodes } from '../../../src/domain/create/placement';
+import {
+  firstOnEachMachine,
+  isEncrypted,
+  machineWarnings,
+  placeNodes,
+} from '../../../src/domain/create/placement';
 import { nodeSpecs } from '../../../src/domain/create/plan-topology';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 
@@ -77,4 +82,11 @@ test.each([
   ];
   expect(machineWarnings(machines, false)).toHaveLength(warnings);
   expect(machineWarnings(machines, true)).toEqual([]);
+});
+
+test('an encrypted network protects a topology only if no port is open to other machines', () => {
+  expect(isEncrypted({}, { publishOn: '127.0.0.1' })).toBe(false);
+  expect(isEncrypted({}, { publishOn: '127.0.0.1', encryptNetwork: true })).toBe(true);
+  expect(isEncrypted({}, { publishOn: '0.0.0.0', encryptNetwork: true })).toBe(false);
+  expect(isEncrypted({ tls: true }, { publishOn: '0.0.0.0' })).toBe(true);
 });

@@ -151,7 +151,7 @@ export async function holdContainer(
   signal?: AbortSignal,
 ): Promise<HelperContainer> {
   throwIfCancelled(signal);
-  const what = text('A container could not be run from image {0}', options.image);
+  const what = text('A temporary container with image {0} could not be started', options.image);
   const id = await request(engine, what, async (abortSignal) => {
     return (await engine.docker.createContainer({ ...describe(options), abortSignal })).id;
   });

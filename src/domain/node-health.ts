@@ -170,8 +170,7 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
       ),
     };
   }
-  if (view.failoverState)
-    return { level: 'warning', sentence: text('failing over: {0}', view.failoverState) };
+  if (view.failoverState) return { level: 'warning', sentence: failoverStateWords(view.failoverState) };
   if (!view.quorumVerdict.startsWith('OK'))
     return { level: 'error', sentence: text('{0}', view.quorumVerdict) };
   if (view.flags.includes('o_down'))
@@ -179,3 +178,16 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
   if (view.flags.includes('s_down')) return { level: 'warning', sentence: text('considers the master down') };
   return { level: 'ok', sentence: text('quorum reachable') };
 }
+
+/** What a sentinel is doing in each state of its failover (sentinel.c, sentinelFailoverStateStr). */
+const FAILOVER_STATES = new Map([
+  ['wait_start', text('waiting for votes')],
+  ['select_slave', text('choosing a replica')],
+  ['send_slaveof_noone', text('promoting a replica')],
+  ['wait_promotion', text('promoting a replica')],
+  ['reconf_slaves', text('redirecting replicas')],
+  ['update_config', text('finishing the failover')],
+]);
+
+const failoverStateWords = (state: string): Text =>
+  FAILOVER_STATES.get(state) ?? text('failing over: {0}', state);

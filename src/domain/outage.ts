@@ -136,10 +136,14 @@ function silentSince(node: NodeSnapshot | undefined): number | undefined {
   return answer?.kind === 'notRunning' || answer?.kind === 'unreachable' ? answer.since : undefined;
 }
 
+/** The exit code of a container that has exited, from the engine's status. */
+export const exitCodeOf = ({ status }: NodeSnapshot['container']): string | undefined =>
+  /^Exited \((\d+)\)/.exec(status)?.[1];
+
 function causeOf(lost: NodeSnapshot | undefined): Text {
   if (!lost) return text('No node reports that it is the master');
   const { container, answer } = lost;
-  const code = /^Exited \((\d+)\)/.exec(container.status)?.[1];
+  const code = exitCodeOf(container);
   if (container.state === 'paused') return text('Paused');
   if (code !== undefined) return text('Exited with code {0}', code);
   if (container.cutOffFrom !== undefined) return text('Cut off from its network');

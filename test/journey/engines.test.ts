@@ -97,7 +97,7 @@ journey(
     await workbench.quickInput.closed();
 
     await podman.stop();
-    await seeRow(workbench, 'beside', /failing, .*is not responding/);
+    await seeRow(workbench, 'beside', /has errors, .*is not responding/);
     await picture('6-away');
     await podman.start();
     await seeRow(workbench, 'beside', '1 topology');

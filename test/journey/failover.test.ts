@@ -18,10 +18,12 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await workbench.chooseFromMenu(rowOf(workbench, old.name), 'Kill Node');
   await seeRow(workbench, old.name, 'stopped');
   await dashboard.health('No master is responding').waitFor();
-  await seeRow(workbench, name, 'failing, No master is responding');
+  await seeRow(workbench, name, 'has errors, No master is responding');
   await picture('1-killed');
   await dashboard.frame
-    .getByText(/considers the master down|the master is down|failing over/)
+    .getByText(
+      /considers the master down|master is down|waiting for votes|(choosing|promoting) a replica|redirecting/,
+    )
     .first()
     .waitFor();
   await picture('2-sentinels-notice');

@@ -48,7 +48,7 @@ for (const [theme, options] of taggedThemes) {
     await o.show({ ...replication(), state: 'incomplete' });
     await o.send({ kind: 'engine', trouble: text('The engine is not responding') });
     await o.page.locator('.shape .name').last().click();
-    await rail(o).getByText('All facts').click();
+    await rail(o).getByText('More details').click();
     await button(rail(o), 'Inspect').click();
     expect(await violations(o), 'a node').toEqual([]);
     await o.send({

@@ -1,6 +1,7 @@
 import { nodeCapabilities, shownRole } from '../../src/domain/capabilities';
 import { describeNode, unusualState } from '../../src/domain/describe';
 import { formatBytes } from '../../src/domain/format';
+import { exitCodeOf } from '../../src/domain/outage';
 import { countSlots } from '../../src/domain/slots/slot-ranges';
 import type { Level, NodeSnapshot } from '../../src/domain/snapshot';
 import { lagBytes, masterOf, observedRole, ownSlots } from '../../src/domain/topology';
@@ -146,7 +147,8 @@ function figures(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[
   if (replication.role === 'replica') {
     const lag = lagBytes(node, scene.snapshot);
     if (trouble) return [trouble, [offset]];
-    return [lag === undefined ? [offset] : [el('span', {}, t('{0} behind', formatBytes(lag))), offset]];
+    if (lag === undefined) return [[offset]];
+    return [[el('span', {}, lag === 0 ? t('no lag') : t('{0} behind', formatBytes(lag))), offset]];
   }
   const keys = t('{0} keys', number(server.keys));
   const rateWords = t('{0}/s', number(server.opsPerSecond));
@@ -161,7 +163,8 @@ function figures(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[
 
 /** What is known of a node that is not responding: how its container exited, or the reason. */
 function away({ container, answer }: NodeSnapshot, sentence: string): readonly Child[] {
-  if (answer.kind !== 'unreachable') return [/^Exited \(\d+\)/.exec(container.status)?.[0] ?? sentence];
+  const code = exitCodeOf(container);
+  if (answer.kind !== 'unreachable') return [code === undefined ? sentence : t('exit code {0}', code)];
   const why = answer.failure || answer.reason === 'cutOff' ? sentence : answer.cause;
   return [el('span', { class: 'fails', title: why }, why)];
 }

@@ -64,7 +64,7 @@ export function nodeRail(node: NodeSnapshot, scene: Scene): readonly Child[] {
     el(
       'details',
       { key: 'more' },
-      el('summary', {}, t('All facts')),
+      el('summary', {}, t('More details')),
       list(
         'seldom',
         facts.filter((fact) => fact.seldom),

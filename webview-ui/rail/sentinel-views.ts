@@ -8,7 +8,7 @@ export interface Fact {
   readonly what: string;
   readonly value: string;
   readonly detail?: string | undefined;
-  /** Rarely needed, so only shown under "All facts". */
+  /** Rarely needed, so only shown under "More details". */
   readonly seldom?: true;
 }
 

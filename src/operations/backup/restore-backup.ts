@@ -215,7 +215,7 @@ async function replaceData(
   operation: OperationContext,
 ): Promise<number> {
   const total = from.reduce((sum, { keys }) => sum + [...keys.values()].reduce((a, b) => a + b, 0), 0);
-  operation.step(text('Flushing {0} masters', to.doors.length));
+  operation.step(text('Deleting the current data'));
   await operation.proveLock?.();
   await flushMasters(to.doors);
   await restoreFunctions(

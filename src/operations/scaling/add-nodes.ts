@@ -79,7 +79,7 @@ export async function addNodes(
       what: text('Not everything that was added to {0} could be removed again', topology.name),
       next: text('It is shown as an unfinished addition: remove it there.'),
     });
-    throw explained(text('{0} was not extended', topology.name), error);
+    throw explained(text('No nodes were added to {0}', topology.name), error);
   } finally {
     for (const connection of opened) connection.close();
     monitor.endAdding(addition, joined);
@@ -155,7 +155,7 @@ export async function finishAddition(
     await join(monitor, topology, added, spec, operation);
     joined = added.map((m) => m.containerId);
   } catch (error) {
-    throw explained(text('{0} was not extended', topology.name), error);
+    throw explained(text('The new nodes could not join {0}', topology.name), error);
   } finally {
     for (const connection of opened) connection.close();
     monitor.endAdding(addition, joined);

@@ -102,7 +102,7 @@ export function healthWord(level: Level): string {
     case 'warning':
       return t('needs attention');
     case 'error':
-      return t('failing');
+      return t('has errors');
     case 'off':
       return t('stopped');
     case 'pending':

@@ -74,8 +74,9 @@ const MOST_NAMED = 3;
 export function connectedPrograms({ connected }: Scene): Child {
   if (connected.length === 0) return undefined;
   const gone = connected.filter(({ goneAt }) => goneAt !== undefined);
-  // Rows stay where they are when a program is gone, unless it would be left out.
-  const shown = new Set([...new Set([...gone, ...connected])].slice(0, MOST_CONNECTED));
+  const present = connected.filter(({ goneAt }) => goneAt === undefined);
+  // If not all fit, each kind gets half of the rows.
+  const shown = new Set([...gone.slice(0, MOST_CONNECTED / 2), ...present, ...gone].slice(0, MOST_CONNECTED));
   const rows = connected.filter((program) => shown.has(program)).map(connectedRow);
   const aside = [
     gone.length > 0 && t('{0} missing', gone.length),

@@ -6,6 +6,7 @@ import { bringUp, demandFreePorts, finishTopology, removeTopology } from '../app
 import { actOnNodes, lossByStopping } from '../app/node-actions';
 import { plainFinding, plainTopology } from '../app/plain-topology';
 import { builtInFolder } from '../docker/built-in-engine';
+import { isNetworkEncrypted } from '../docker/networks';
 import { publishedAt } from '../domain/addresses';
 import { environmentOf, PASSWORD_VARIABLE } from '../domain/connection-code/connection-info';
 import { isEncrypted, machineWarnings } from '../domain/create/placement';
@@ -55,6 +56,7 @@ export async function up(
   if (!present && asked.firstPort !== undefined) await demandFreePorts(app, spec);
   if (!present) await warnOfMachines({ app, out }, spec);
   if (present?.spec) demandAsAsked(present.spec, asked);
+  if (present && app.monitor.containerSettings().encryptNetwork) await demandEncrypted(app, spec);
   if (present?.state === 'incomplete') await finishTopology(app, present, operation);
   const { id } = await bringUp(app, spec, operation, mark);
   const topology = await demandTopology(app, id);
@@ -83,6 +85,15 @@ export async function warnOfMachines(
   const used = machineFacts.filter(({ name }) => machines.includes(name));
   for (const { what, detail } of machineWarnings(used, isEncrypted(spec, app.monitor.containerSettings())))
     out.note(`${SIGNS.warning} ${say(what)}. ${say(detail)}`);
+}
+
+/** A network cannot be encrypted later. @throws Failure if that of an existing topology on a Swarm is not */
+async function demandEncrypted({ monitor }: Invocation['app'], { name }: Spec): Promise<void> {
+  const engine = await monitor.connect();
+  if (engine.machines.length === 0 || (await isNetworkEncrypted(engine, name))) return;
+  throw new Failure(text('{0} already exists, and its network is not encrypted', name), {
+    next: text('Remove the topology, then create it again.'),
+  });
 }
 
 /** An existing topology is not changed. @throws Failure if it was created with other values than these */

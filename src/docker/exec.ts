@@ -232,7 +232,7 @@ const PROBE_S = 2;
 
 /**
  * Tries to connect from inside a container to an address, without sending anything.
- * @returns why there was no response; undefined if there was one, be it a refusal, or if the image has no program to try with
+ * @returns why there was no response; undefined if there was one, even a refusal, or if the image has no program to try with
  * @throws Failure if the container is not running; Cancelled.
  */
 export async function probePort(

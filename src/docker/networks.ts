@@ -32,6 +32,13 @@ export async function networkAddresses(
   return { id: info.Id, subnet: config.Subnet, gateway, held };
 }
 
+/** Whether the traffic of a network between machines is encrypted. @throws Failure */
+export async function isNetworkEncrypted(engine: Engine, name: string): Promise<boolean> {
+  const what = text('Network {0} could not be inspected', name);
+  const ask = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
+  return 'encrypted' in ((await request(engine, what, ask)).Options ?? {});
+}
+
 /** Engines' error messages for an address that a container cannot have. */
 const NOT_THAT_ADDRESS = /user specified IP|user configured subnets|Address already in use|IP address/i;
 

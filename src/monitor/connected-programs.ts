@@ -19,8 +19,14 @@ type Monitor = Pick<EngineMonitor, 'connectionTo' | 'log' | 'now'>;
  */
 const EVERY_MS = { changing: 2000, steady: 30_000 };
 
-/** A program that disconnects this soon after its node failed or changed its role probably did so because of that. ms */
-const AFFECTED_MS = 60_000;
+/**
+ * A node with more connections is not asked. Each adds about 350 bytes to the reply, which over a slow tunnel would hold up
+ * the polls on the same connection until the node counts as down.
+ */
+const MOST_CLIENTS = 1000;
+
+/** A program that disconnects this soon after a node failed or changed its role probably did so because of that. ms */
+const AFFECTED_MS = 20_000;
 
 /** How long such a program stays in the list: as long as the dashboard's chart shows the failure. ms */
 const REMEMBERED_MS = 5 * 60_000;
@@ -69,22 +75,24 @@ export class ProgramList {
   #onListed: (() => void) | undefined;
   /** By node id. */
   #listings = new Map<string, Listing>();
-  /** When a program's node last failed or changed its role, by the program's key. */
-  readonly #affectedAt = new Map<string, number>();
+  /** When a node last failed, restarted or changed its role. */
+  #failedAt = Number.NEGATIVE_INFINITY;
   #programs: readonly ConnectedProgram[] = [];
   #stale = false;
 
-  /** @param onListed called when a node has listed its clients, after which {@link update} may return something new */
+  /** @param onListed called when a node has listed its clients, so that {@link update} has something new */
   constructor(monitor: Monitor, onListed: () => void) {
     this.#monitor = monitor;
     this.#onListed = onListed;
   }
 
-  /**
-   * Asks the nodes that are due, without waiting for them.
-   * @returns the programs as of the answers so far; the same array until they change
-   */
-  update({ nodes }: TopologySnapshot): readonly ConnectedProgram[] {
+  /** The programs as of the last {@link update}; the same array until they change. */
+  get current(): readonly ConnectedProgram[] {
+    return this.#programs;
+  }
+
+  /** Takes in the answers so far, and asks the nodes that are due without waiting for them. */
+  update({ nodes }: TopologySnapshot): void {
     const now = this.#monitor.now();
     const before = this.#listings;
     this.#listings = new Map();
@@ -98,14 +106,10 @@ export class ProgramList {
       this.#listings.set(node.id, listing);
       void this.#askIfDue(node, listing, server.connectedClients, now);
     }
-    for (const [id, listing] of before) {
-      if (this.#listings.get(id) === listing) continue;
-      for (const client of listing.clients) this.#affectedAt.set(programKey(client), now);
-      this.#stale = true;
-    }
-    for (const [key, at] of this.#affectedAt) if (now - at > AFFECTED_MS) this.#affectedAt.delete(key);
-    if (this.#stale || this.#programs.some(({ goneAt }) => goneAt !== undefined)) this.#regroup(now);
-    return this.#programs;
+    const hasFailed = [...before].some(([id, listing]) => this.#listings.get(id) !== listing);
+    if (hasFailed) this.#failedAt = now;
+    const isOver = ({ goneAt = now }: ConnectedProgram) => now - goneAt > REMEMBERED_MS;
+    if (hasFailed || this.#stale || this.#programs.some(isOver)) this.#regroup(now);
   }
 
   /** Answers that are still on their way are no longer reported. */
@@ -118,7 +122,7 @@ export class ProgramList {
     const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
     if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
     Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
-    const clients = await programsOn(this.#monitor, node);
+    const clients = count > MOST_CLIENTS ? [] : await programsOn(this.#monitor, node);
     listing.asking = false;
     if (!clients) return;
     listing.clients = clients;
@@ -128,15 +132,14 @@ export class ProgramList {
 
   #regroup(now: number): void {
     this.#stale = false;
-    const connected = groupByProgram(this.#listings.values());
-    const keys = new Set(connected.map(programKey));
-    const gone = this.#programs.flatMap((program) => {
-      const key = programKey(program);
-      const goneAt = program.goneAt ?? (this.#affectedAt.has(key) ? now : undefined);
-      if (keys.has(key) || goneAt === undefined || now - goneAt > REMEMBERED_MS) return [];
-      return { ...program, connections: {}, goneAt };
-    });
-    const all = [...connected, ...gone].sort((a, b) => programKey(a).localeCompare(programKey(b)));
+    const byKey = new Map<string, ConnectedProgram>();
+    for (const program of this.#programs) {
+      const goneAt = program.goneAt ?? (now - this.#failedAt <= AFFECTED_MS ? now : undefined);
+      if (goneAt !== undefined && now - goneAt <= REMEMBERED_MS)
+        byKey.set(programKey(program), { ...program, connections: {}, goneAt });
+    }
+    for (const program of groupByProgram(this.#listings.values())) byKey.set(programKey(program), program);
+    const all = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
     if (!deepEqual(all, this.#programs)) this.#programs = all;
   }
 }

@@ -7,7 +7,7 @@ import { connected } from './snapshots/drill';
 
 const { open } = pages();
 
-test('programs are listed below the diagram, which stays in place; missing ones are never left out', async () => {
+test('programs are listed below the diagram, which stays in place; a long list includes the missing ones', async () => {
   const o = await open();
   await o.show(cluster());
   const list = o.page.locator('.programs');

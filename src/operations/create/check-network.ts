@@ -14,7 +14,7 @@ const REACHED_WITHIN_MS = 15_000;
 
 /**
  * Checks that new nodes are reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
- * starts them without any error. Each machine is tried from the next one, which covers all pairs of up to three.
+ * starts them without any error. A machine with new nodes is tried from two others: from all, if there are three.
  * @param present nodes of the topology that are running already
  * @throws Failure that names two machines and the ports to open; Cancelled
  */
@@ -28,9 +28,9 @@ export async function checkNetwork(
   if (ring.length < 2) return;
   operation.step(text('Checking the network between {0} machines', ring.length));
   await settleAll(
-    ring.map(async (to, i) => {
-      const from = ring[(i + 1) % ring.length];
-      if (from && added.includes(to)) await reach(engine, from, to, operation.signal);
+    ring.flatMap((to, i) => {
+      const others = [...ring.slice(i + 1), ...ring.slice(0, i)].slice(0, 2);
+      return added.includes(to) ? others.map((from) => reach(engine, from, to, operation.signal)) : [];
     }),
   );
 }

@@ -54,14 +54,13 @@ export class Panel implements vscode.Disposable {
   readonly #id: string;
   readonly #options: PanelOptions;
   readonly #feed: PageFeed;
+  readonly #programs: ProgramList;
   readonly #refusals: ThrottledWarnings;
   readonly #subscriptions: vscode.Disposable[];
   /** Calls in progress by id, each with the timer that tells the page so. */
   readonly #calls = new Map<number, NodeJS.Timeout>();
   /** The remedies offered to the page; each is identified by its position. */
   readonly #remedies: Remedy[] = [];
-  /** Kept only while the page is visible: nobody polls the nodes otherwise, so failures would be missed. */
-  #programs: ProgramList | undefined;
   #timer: NodeJS.Timeout | undefined;
   #wanted: WantedView | undefined;
   #ready = false;
@@ -72,6 +71,7 @@ export class Panel implements vscode.Disposable {
     this.#id = topologyId;
     this.#options = options;
     this.#feed = new PageFeed(translations, options.records);
+    this.#programs = new ProgramList(options.monitor, () => this.#soon());
     this.#refusals = new ThrottledWarnings(options.log, options.monitor.now);
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#soon();
@@ -110,7 +110,7 @@ export class Panel implements vscode.Disposable {
   /** Stops serving the page. The panel itself is closed by VS Code or {@link Panels}. */
   dispose(): void {
     clearTimeout(this.#timer);
-    this.#programs?.dispose();
+    this.#programs.dispose();
     for (const timer of this.#calls.values()) clearInterval(timer);
     this.#options.monitor.attention(this.#who, undefined);
     vscode.Disposable.from(...this.#subscriptions).dispose();
@@ -126,8 +126,6 @@ export class Panel implements vscode.Disposable {
     if (visible === this.#visible) return;
     this.#visible = visible;
     this.#options.monitor.attention(this.#who, visible ? this.#id : undefined);
-    this.#programs?.dispose();
-    this.#programs = visible ? new ProgramList(this.#options.monitor, () => this.#soon()) : undefined;
     if (visible) {
       this.#soon();
       return;
@@ -147,7 +145,7 @@ export class Panel implements vscode.Disposable {
   #news(): ToPage[] {
     const { store, now } = this.#options.monitor;
     const topology = store.get(this.#id);
-    const programs = topology && this.#programs?.update(topology);
+    const programs = this.#programs.current;
     return this.#feed.next({ topology, listed: store.listed, engine: store.engine, now: now(), programs });
   }
 
@@ -160,9 +158,12 @@ export class Panel implements vscode.Disposable {
 
   #update(): void {
     this.#panel.title = this.#title();
+    // Also while the page is hidden: whoever looks into a missing program's code expects it to be listed afterwards.
+    const topology = this.#options.monitor.store.get(this.#id);
+    if (topology) this.#programs.update(topology);
     if (!this.#ready || !this.#panel.visible) return;
     for (const message of this.#news()) this.#post(message);
-    if (!this.#wanted || !this.#options.monitor.store.get(this.#id)) return;
+    if (!this.#wanted || !topology) return;
     this.#post({ kind: 'open', ...this.#wanted });
     this.#wanted = undefined;
   }

@@ -143,6 +143,8 @@ async function succeeds(...args: string[]): Promise<void> {
 
 test('the command line creates a topology on all machines, and its exported script runs on one', async () => {
   await succeeds('up', 'orders', '--shape', 'replication', '--image', IMAGE);
+  const again = await onSwarm('up', 'orders', '--encrypt-network');
+  expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining('its network is not encrypted') });
   await succeeds('failover', 'orders');
   await succeeds('status', 'orders');
   await bed.monitor.refresh();

@@ -96,11 +96,13 @@ test('the list of programs shows who follows a failover, and who does not come b
   const t = await create('sentinel', 'redis:8.6', { downAfterMs: 2000 });
   await startPrograms(t, 'ioredis', 'ioredis-fixed');
   const list = new ProgramList(bed.monitor, () => {});
-  const listed = async () =>
-    list
-      .update((await bed.monitor.askAll(t.id)) ?? t)
-      .map(({ name, connections, goneAt }) => [name, goneAt ? 'gone' : Object.keys(connections).join()])
-      .sort();
+  const listed = async () => {
+    list.update((await bed.monitor.askAll(t.id)) ?? t);
+    return list.current.map(({ name, connections, goneAt }) => [
+      name,
+      goneAt ? 'gone' : Object.keys(connections).join(),
+    ]);
+  };
   const master = topologyStructure(t).shards[0]?.master;
   await expect.poll(listed, { interval: 500 }).toEqual([
     ['ioredis', master?.name],

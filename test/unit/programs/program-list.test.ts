@@ -30,7 +30,8 @@ function setUp() {
       list.update(snapshot);
       await answered();
     }
-    return list.update(snapshot).map(({ name, connections, goneAt }) => [name, goneAt ?? connections]);
+    list.update(snapshot);
+    return list.current.map(({ name, connections, goneAt }) => [name, goneAt ?? connections]);
   }
   return { after, run };
 }
@@ -75,4 +76,10 @@ test('nobody is reported missing because a node refuses to list its clients', as
   await after(3, ['shop']);
   run.mockRejectedValue(new Error('NOPERM'));
   expect(await after(3, ['shop', 'shop'])).toEqual([['shop', { n0: 1 }]]);
+});
+
+test('a node with thousands of clients is not asked for their list', async () => {
+  const { after, run } = setUp();
+  expect(await after(3, Array(1001).fill('shop'))).toEqual([]);
+  expect(run).not.toHaveBeenCalled();
 });

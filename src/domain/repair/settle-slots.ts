@@ -131,13 +131,19 @@ function bringHome(
 ): RepairStep[] {
   return masters.flatMap((m): RepairStep[] => {
     const held = keys.get(m.node.id);
-    const strays = m.self.id === owner.self.id ? [] : [...slots].filter((s) => (held?.get(s) ?? 0) > 0);
+    // Until the owner has closed a slot, it sends clients that create keys to the importing node, whatever was counted.
+    const importing = new Set(m.view.open.flatMap(({ slot, kind }) => (kind === 'importing' ? slot : [])));
+    const mayHaveKeys = (slot: number) => importing.has(slot) || (held?.get(slot) ?? 0) > 0;
+    const strays = m.self.id === owner.self.id ? [] : [...slots].filter(mayHaveKeys);
     if (strays.length === 0) return [];
     const count = strays.reduce((sum, s) => sum + (held?.get(s) ?? 0), 0);
     return [
       {
         kind: 'returnKeys',
-        what: text('{0} transfers {1} keys to {2}', m.node.name, count, owner.node.name),
+        what:
+          count > 0
+            ? text('{0} transfers {1} keys to {2}', m.node.name, count, owner.node.name)
+            : text('{0} transfers any new keys to {1}', m.node.name, owner.node.name),
         node: m.place,
         owner: owner.place,
         slots: rangesOf(strays),

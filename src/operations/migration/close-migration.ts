@@ -277,10 +277,15 @@ async function returnSlots(migration: MigrationContext, way: CountedMove): Promi
   const slots = way.slots.map(({ slot }) => slot);
   const counts = await countKeys(target, slots);
   const empty = slots.filter((_, i) => counts[i] === 0);
+  const fetchLateKeys = async () => {
+    const late = await countKeys(target, empty);
+    for (const [i, slot] of empty.entries()) if (late[i] !== 0) await fetchBack(migration, way, slot);
+  };
   await setSlots(owner, empty, { state: 'stable' });
+  // First while the slots are open on the target: if we stop after closing them, nothing shows that it has keys.
+  await fetchLateKeys();
   await setSlots(target, empty, { state: 'stable' });
-  const late = await countKeys(target, empty);
-  for (const [i, slot] of empty.entries()) if (late[i] !== 0) await fetchBack(migration, way, slot);
+  await fetchLateKeys();
   counter.slotsDone += empty.length;
   return way.slots.filter((_, i) => counts[i] !== 0);
 }

@@ -44,9 +44,12 @@ export async function returnKeys(
     const [from, owner] = [nodes.of(step.node.id), nodes.of(step.owner.id)];
     for (const slot of eachSlot(step.slots)) {
       throwIfCancelled(operation.signal);
-      await setSlots(from, [slot], { state: 'importing', peer: owner.clusterId });
-      await emptySlot({ from, owner, slot, login, context, operation });
-      await setSlots(from, [slot], { state: 'stable' });
+      // A client that was redirected here earlier may create a key just before the slot is closed.
+      do {
+        await setSlots(from, [slot], { state: 'importing', peer: owner.clusterId });
+        await emptySlot({ from, owner, slot, login, context, operation });
+        await setSlots(from, [slot], { state: 'stable' });
+      } while ((await from.control.run(['CLUSTER', 'COUNTKEYSINSLOT', String(slot)], RETURN_MS)) !== 0);
     }
   } finally {
     nodes.close();

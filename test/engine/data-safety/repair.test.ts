@@ -1,11 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import type { Repair } from '../../../src/domain/repair/repair';
+import { keySlot } from '../../../src/domain/slots/key-slot';
 import { render } from '../../../src/domain/text';
 import { promote } from '../../../src/operations/failover/promote';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
 import { node, work } from '../create/bed';
+import { master as masterOfShard } from '../migration/ground';
 import { agreed, Mender } from '../repair/mend';
 import { layGround } from './ground';
 import { headOf, replicasOf } from './shards';
@@ -79,4 +81,34 @@ test('a loss that the confirmed plan did not mention stops the repair', async ()
   );
   await bed.run(master, 'DEL', 'k:0');
   await expect(runRepair(mender, t.id, plan, work())).rejects.toThrow('has changed since the plan was shown');
+});
+
+test('a key that a client creates on the target after the keys were counted returns to its owner', async () => {
+  const t = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
+  const [owner, target] = [masterOfShard(t, 0), masterOfShard(t, 1)];
+  const slot = keySlot('key:3102');
+  const idOf = async (at: typeof owner) => String(await bed.run(at, 'CLUSTER', 'MYID'));
+  // The second slot is open on one side only, so this is not a migration that could simply be finished or undone.
+  for (const open of [slot, slot + 1])
+    await bed.run(target, 'CLUSTER', 'SETSLOT', String(open), 'IMPORTING', await idOf(owner));
+  await bed.run(owner, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', await idOf(target));
+  const plan = agreed(await mender.plan(t.id, { kind: 'closeSlots', slots: [slot, slot + 1] }));
+  const write = [
+    'exec',
+    owner.container.id,
+    'redis-cli',
+    '-c',
+    '-p',
+    String(owner.port),
+    'SET',
+    'key:3102',
+    'v',
+  ];
+  await runRepair(
+    mender,
+    t.id,
+    plan,
+    work((step) => step.startsWith('1 of') && execFileSync('docker', write)),
+  );
+  expect(await bed.run(owner, 'GET', 'key:3102')).toBe('v');
 });

@@ -152,10 +152,11 @@ describe('open slots', () => {
       opened.map((o, n) => says(n as 0 | 1 | 2, { open: o })),
       keys(held),
     );
-    const holder = Object.keys(held)[0];
-    expect(said.filter((l) => l.includes('MIGRATE')).map((l) => l.slice(0, 2))).toEqual(
-      holder ? [holder] : [],
+    // Clients may still create keys on a node that is importing.
+    const holders = ['n1', 'n2'].filter(
+      (name, i) => name in held || opened[i + 1]?.[0]?.kind === 'importing',
     );
+    expect(said.filter((l) => l.includes('MIGRATE')).map((l) => l.slice(0, 2))).toEqual(holders);
     for (const [n, o] of opened.entries())
       if (o.length > 0) expect(said).toContain(`n${n}: CLUSTER SETSLOT 5 STABLE`);
     expect(said.join()).not.toContain('SLOTSRANGE');

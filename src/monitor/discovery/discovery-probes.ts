@@ -128,7 +128,7 @@ export class DiscoveryProbes {
     one.spokenOf.clear();
     const isKnown = one.servers.size > 0 && !one.asleep;
     const { verdict, servers } = await (isKnown
-      ? attempts(one.row, spokenOf, tools)
+      ? attempts(one.row, await mayBeOwn(one.row, spokenOf, tools), tools)
       : probeContainer(one.row, startup, tools));
     if (isKnown) return void (await this.#welcome(one, servers, tools));
     one.attempts++;
@@ -307,6 +307,17 @@ async function attempt(row: ContainerRow, port: number, tools: ProbeTools): Prom
 
 const likeliest = (ports: readonly number[], expected: number): readonly number[] =>
   ports.includes(expected) ? [expected] : ports.slice(0, 1);
+
+/** In the host's network, a container reaches every server of the host, so a reply does not show that it is its own. */
+async function mayBeOwn(
+  row: ContainerRow,
+  ports: readonly number[],
+  tools: ProbeTools,
+): Promise<readonly number[]> {
+  if (!row.hostNetwork || ports.length === 0) return ports;
+  const own = await ownPorts(row, tools);
+  return ports.filter((port) => own.includes(port));
+}
 
 /** The ports that the container's processes listen on, in ascending order, without cluster bus ports. */
 async function ownPorts(row: ContainerRow, { engine, log }: ProbeTools): Promise<readonly number[]> {

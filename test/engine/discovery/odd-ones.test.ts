@@ -13,7 +13,7 @@ import { ByHand, ports } from './by-hand';
 const IMAGE = 'redis:8.0';
 const hand = new ByHand();
 const { monitor } = hand;
-const [first = 0, second = 0, third = 0] = ports(3);
+const [first = 0, second = 0, third = 0, fourth = 0, fifth = 0] = ports(5);
 
 const project = (service: string) => [
   '--label',
@@ -245,6 +245,21 @@ test('servers in the host’s network are told apart by their ports', () => {
   expect(hand.node('host-a').port).toBe(first);
   alone('host-c');
   expect(hand.node('host-c').port).toBe(third);
+});
+
+test('another server of the host is not taken for part of a container in the host’s network', async () => {
+  const server = ['--net=host', IMAGE, 'redis-server', '--port'];
+  await hand.run('left-master', ...server, String(fourth));
+  await hand.run('host-d', ...server, String(fifth), '--replicaof', '127.0.0.1', String(fourth));
+  await hand.until('it is found', async () => {
+    await monitor.refresh();
+    return monitor.store.topologies.some(({ nodes }) => nodes.some(({ port }) => port === fifth));
+  });
+  // The port of its master is examined in the next round.
+  await monitor.refresh();
+  await hand.until('everything is examined', async () => !monitor.discovery.busy);
+  await monitor.refresh();
+  expect(hand.inShort(hand.of('host-d'))).toEqual(['host-d replica', `127.0.0.1:${fourth} absent`]);
 });
 
 test('a server in protected mode is reached all the same', CORE, () => {

@@ -55,6 +55,7 @@ export async function blueprintNow(
   const silent = topology.nodes.find((n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel');
   if (silent) {
     throw new Failure(text('{0} cannot be exported: {1} is not responding', topology.name, silent.name), {
+      why: silent.answer.kind === 'unreachable' ? silent.answer.cause : undefined,
       next: text('Start all its nodes first.'),
     });
   }

@@ -155,7 +155,7 @@ export function work(
   };
 }
 
-function inShort(answer: Answer): string {
+export function inShort(answer: Answer): string {
   if (answer.kind !== 'data') return JSON.stringify(answer);
   const { replication, cluster } = answer;
   const own = cluster?.peers.find((peer) => peer.id === cluster.myId);

@@ -8,7 +8,7 @@ import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import type { Migrations } from '../../../src/operations/migration/running-migrations';
 import { missing } from '../../bench/reshard/slot-data';
 import type { Server } from '../core';
-import type { Bed } from '../create/bed';
+import { type Bed, inShort } from '../create/bed';
 
 /** Servers with atomic slot migration. */
 export const ATOMIC: readonly Server[] = ['redis:8.6', 'valkey/valkey:9.1'];
@@ -19,7 +19,8 @@ export const masters = (t: TopologySnapshot): NodeSnapshot[] =>
 
 export function master(t: TopologySnapshot, i: number): NodeSnapshot {
   const found = masters(t)[i];
-  if (!found) throw new Error(`no master ${i}`);
+  if (!found)
+    throw new Error(`no master ${i}: ${t.nodes.map((n) => `${n.name} ${inShort(n.answer)}`).join('; ')}`);
   return found;
 }
 

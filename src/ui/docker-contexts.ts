@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { Disposable, type FileSystemWatcher, RelativePattern, Uri, workspace } from 'vscode';
 import { builtInFolder, startBuiltInEngine } from '../docker/built-in-engine';
-import { dockerConfigFolder } from '../docker/contexts';
+import { dockerConfigFolder, listContexts } from '../docker/contexts';
 import { BUILT_IN, type Endpoint, isSameEndpoint, resolveEndpoint } from '../docker/endpoint';
 import { errorMessage, Failure } from '../domain/failure';
 import { text } from '../domain/text';
@@ -11,6 +11,9 @@ import { settings } from './settings';
 
 /** The docker command writes several files at a time; changes within this interval are handled together, ms. */
 const SETTLE_MS = 200;
+
+/** VS Code's file watchers can miss a change, as seen on a busy machine, so contexts are also compared this often. ms */
+const COMPARE_MS = 15_000;
 
 /**
  * Follows the user's choice of engines: the settings, and the docker command's own configuration, which `docker context
@@ -30,6 +33,7 @@ export function followDockerContext(sessions: EngineSessions): Disposable {
   return Disposable.from(
     watched(new RelativePattern(folder, 'config.json'), soon),
     watched(new RelativePattern(contexts, '**/*.{json,pem}'), soon),
+    compared(soon),
     settings.onDockerContextChange(() => {
       sessions.fit(settings.enginesBeside());
       soon();
@@ -52,6 +56,17 @@ async function keepUp({ asked, monitor }: EngineSession): Promise<void> {
     monitor.log.warn(`docker configuration: ${errorMessage(error)}`);
   }
   await monitor.reconnect();
+}
+
+/** Calls back when the contexts differ from what they were at the previous comparison. */
+function compared(changed: () => void): Disposable {
+  let before: string | undefined;
+  const timer = setInterval(async () => {
+    const now = await listContexts(process.env, homedir()).then(JSON.stringify, errorMessage);
+    if (before !== undefined && now !== before) changed();
+    before = now;
+  }, COMPARE_MS);
+  return new Disposable(() => clearInterval(timer));
 }
 
 function watched(pattern: RelativePattern, changed: () => void): Disposable {

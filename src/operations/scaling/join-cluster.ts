@@ -17,6 +17,9 @@ export const COPY_DATA_MS = 600_000;
 const SHARED = [
   'cluster-node-timeout',
   'cluster-require-full-coverage',
+  // Otherwise a new replica could leave for a master without replicas, although the user has turned that off.
+  'cluster-allow-replica-migration',
+  'cluster-migration-barrier',
   'cluster-announce-hostname',
   'cluster-preferred-endpoint-type',
 ] as const;

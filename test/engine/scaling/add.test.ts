@@ -93,4 +93,6 @@ test('a new replica follows the chosen master, also one that was created for the
   const grown = await add(t.id, request);
   const fresh = node(grown, (n) => n.index === t.nodes.length);
   expect(masterOf(fresh, grown)?.id).toBe(id);
+  // Without this, it could move to the first master, which has no replica now, after 5 s.
+  expect(await bed.run(fresh, 'CONFIG', 'GET', 'cluster-allow-replica-migration')).toContain('no');
 });

@@ -92,6 +92,9 @@ test('a replica that knows its master by another address', async () => {
   const follow = async (host = '') => {
     for (const i of [1, 2]) await bed.run(node(i), 'REPLICAOF', host, String(node(0).port));
   };
+  // On the built-in engine, IPv6 connections come from 127.0.0.1. Sentinels would list the replicas under that address
+  // as well, and never forget it.
+  for (const n of data) await bed.run(n, 'CONFIG', 'SET', 'replica-announce-ip', n.container.ip ?? '');
   // Every IPv4 address is an IPv6 address, too.
   await follow(`::ffff:${node(0).container.ip}`);
   await watch.expect(id, ['two-addresses'], 30_000);

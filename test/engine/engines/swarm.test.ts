@@ -16,7 +16,7 @@ import { shellScript } from '../../../src/domain/export/shell-script';
 import { silentLog } from '../../../src/domain/log';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { observedRole, topologyStructure } from '../../../src/domain/topology';
@@ -32,7 +32,7 @@ import { Swarm } from '../../lab/engines/swarm';
 import { run } from '../../lab/run';
 import { deleteBackupsOf } from '../../search/backups';
 import { cli } from '../cli/command-line';
-import { onRows } from '../core';
+import { CORE } from '../core';
 import { Bed, work } from '../create/bed';
 import { ACTS } from '../data-safety/acts';
 import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/ground';
@@ -76,19 +76,25 @@ const machinesOf = (nodes: readonly NodeSnapshot[]) => nodes.map(({ container })
 
 const mastersOf = ({ nodes }: TopologySnapshot) => nodes.filter((node) => observedRole(node) === 'master');
 
-onRows<[Shape]>(
-  'a %s topology has one node of each kind on each machine',
-  [['replication'], ['sentinel']],
-  180_000,
+/** Groups of three nodes, of which no two may share a machine. */
+const TRIOS: Record<Shape, readonly (readonly IntendedRole[])[]> = {
+  replication: [['master', 'replica']],
+  sentinel: [['master', 'replica'], ['sentinel']],
+  cluster: [['master'], ['replica']],
+};
+
+test.each(['replication', 'sentinel', 'cluster'] as const)(
+  'a %s topology is spread over all machines, and fails over to another machine',
+  { ...CORE, timeout: 180_000 },
   async (shape) => {
     const made = await bed.create(await bed.spec(shape, IMAGE));
     expect(made.state).toBe('complete');
-    for (const isSentinel of shape === 'sentinel' ? [false, true] : [false]) {
-      const alike = made.nodes.filter(({ intended }) => (intended === 'sentinel') === isSentinel);
-      expect(machinesOf(alike)).toEqual(['machine-1', 'machine-2', 'machine-3']);
+    for (const roles of TRIOS[shape]) {
+      const trio = made.nodes.filter(({ intended }) => roles.includes(intended));
+      expect(machinesOf(trio)).toEqual(['machine-1', 'machine-2', 'machine-3']);
     }
-    await runFailover(bed.monitor, made.id, undefined, work());
-    expect(mastersOf(bed.get(made.id)).map(({ id }) => id)).not.toEqual(mastersOf(made).map(({ id }) => id));
+    await runFailover(bed.monitor, made.id, master(made, 0).id, work());
+    expect(machinesOf(mastersOf(bed.get(made.id)))).not.toEqual(machinesOf(mastersOf(made)));
     await removeTopology(bed.monitor, made.id, work());
     expect(await bed.leftovers(made.id)).toEqual([]);
   },

@@ -5,7 +5,7 @@ import { render } from '../../../src/domain/text';
 import { observedRole, selfPeer } from '../../../src/domain/topology';
 import { gatherEvidence } from '../../../src/monitor/collect-evidence';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { CORE, DOCKER } from '../core';
+import { DOCKER } from '../core';
 import { Bed, work } from '../create/bed';
 import { docker } from './docker';
 import { Watch } from './watch';
@@ -55,7 +55,7 @@ async function keyIn(slot: number, i: number): Promise<string> {
   }
 }
 
-test('open slots in every way', { ...CORE, timeout: 120_000 }, async () => {
+test('open slots in every way', { timeout: 120_000 }, async () => {
   const [a, b, c] = [at(0).name, at(2).name, at(4).name];
   await mark(2, 'IMPORTING', 0);
   expect(await sentence(['open-slots'])).toEqual([

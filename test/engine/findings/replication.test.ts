@@ -34,7 +34,7 @@ const local = (node: NodeSnapshot, ...args: string[]) =>
 const cutReplicas = () => bed.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
 const wellAgain = () => watch.expect(id, [], 30_000);
 
-test('a paused replica', CORE, async () => {
+test('a paused replica', async () => {
   await docker('pause', two.container.name);
   await bed.see(id, 'paused', 5000, (t) => t.nodes[2]?.container.state === 'paused');
   const [found] = await watch.expect(id, ['paused']);

@@ -22,6 +22,7 @@ import {
   type MigrationNode,
   type SlotState,
   setSlots,
+  waitForLateGossip,
 } from './migration-node';
 import { DEFAULT_BUDGET_MS, slotTransfers } from './move-slots';
 import type { Migrations } from './running-migrations';
@@ -232,7 +233,8 @@ const undo = (budgetMs: number) => async (migration: MigrationContext, ways: rea
  * other. MULTI cannot make this atomic: Valkey 8.1 and 9.1 crash on SETSLOT inside it when they have replicas, and
  * servers that are out of memory reject it. Redis executes each batch without interruption anyway. Valkey waits for its
  * replicas between the commands, so for a moment clients of the old owner may be rejected, and clients of the target
- * may not find a key that the old owner has.
+ * may not find a key that the old owner has. There, the old owner must not import a slot before the target has
+ * announced it (see {@link waitForLateGossip}); until then, clients are redirected in a circle for its keys.
  * @throws Failure naming the node that rejects a command, or the target when it does not respond; nothing was changed
  *   in that case
  */
@@ -249,10 +251,15 @@ async function turnAround({ nodes, doubts, control }: MigrationContext, way: Cou
     await sendAll(owner, [
       ['CLUSTER', 'DELSLOTS', String(slot)],
       set('NODE', target),
-      set('IMPORTING', target),
+      ...(owner.replicatesSlots ? [] : [set('IMPORTING', target)]),
     ]);
     await sendAll(target, [set('NODE', target), set('MIGRATING', owner)]);
   }
+  if (!owner.replicatesSlots) return;
+  await waitForLateGossip([owner]);
+  await control.proveLock();
+  const slots = way.slots.map(({ slot }) => slot);
+  await setSlots(owner, slots, { state: 'importing', peer: target.clusterId });
 }
 
 const SENT_MS = 10_000;

@@ -8,7 +8,6 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots } from '../../domain/topology';
 import { type BytesReply, ServerError } from '../../redis/connection';
-import { explained } from '../node-handle';
 import { forEachLimit, settleAll } from '../wait';
 import type { KeysInDoubt } from './keys-in-doubt';
 import type { MigrationCounter } from './migrate';
@@ -21,7 +20,15 @@ import {
   printableKey,
   sameValue,
 } from './migrate-keys';
-import { countKeys, type MigrationNode, ownsAny, replicatesSlots, setSlots } from './migration-node';
+import {
+  countKeys,
+  type MigrationNode,
+  ownsAny,
+  replicatesSlots,
+  setSlots,
+  waitForLateGossip,
+  waitUntilAwake,
+} from './migration-node';
 import type { MigrationControl } from './running-migrations';
 import { type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
 
@@ -55,6 +62,7 @@ export async function moveKeyByKey(
         .map(async (transfer) => [transfer, await readLimits(transfer.source, transfer.target)] as const),
     ),
   );
+  await waitForLateGossip(flows.map(({ target }) => target));
   let failed = false;
   const longest = await settleAll(
     sources.map(async (source) => {
@@ -163,9 +171,6 @@ export interface SlotTransfer {
   readonly kind: 'new' | 'resumed' | 'returned';
 }
 
-/** How long a target may be frozen before its slots are closed, in ms. */
-const AWAKE_MS = 15_000;
-
 /**
  * Moves a batch of slots completely: opens, empties and closes them.
  *
@@ -192,9 +197,7 @@ async function moveBatch(
   await empty(transfer, batch, context, movable);
   // A frozen target would execute the next command first when it wakes up, and could take its slots back from a replica
   // that has replaced it.
-  await target.control.run(['PING'], AWAKE_MS).catch((error: unknown) => {
-    throw explained(text('{0} is not responding', target.name), error);
-  });
+  await waitUntilAwake(target);
   await context.control.proveLock();
   await setSlots(target, slots, { state: 'node', peer: target.clusterId }, wait);
   if (context.byGossip) await waitForGossip(source, slots);

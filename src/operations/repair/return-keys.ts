@@ -7,7 +7,13 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { type BytesReply, type NodeConnection, ServerError } from '../../redis/connection';
 import { differs, migrateAuth, printableKey, sameValue } from '../migration/migrate-keys';
-import { countByDatabase, type MigrationNode, MigrationNodes, setSlots } from '../migration/migration-node';
+import {
+  countByDatabase,
+  type MigrationNode,
+  MigrationNodes,
+  setSlots,
+  waitForLateGossip,
+} from '../migration/migration-node';
 import type { RepairContext } from './repair-context';
 
 const AT_ONCE = 100;
@@ -42,6 +48,8 @@ export async function returnKeys(
   try {
     const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
     const [from, owner] = [nodes.of(step.node.id), nodes.of(step.owner.id)];
+    // An earlier step may have just given these slots to the owner.
+    await waitForLateGossip([from]);
     for (const slot of eachSlot(step.slots)) {
       throwIfCancelled(operation.signal);
       // A client that was redirected here earlier may create a key just before the slot is closed.

@@ -37,7 +37,14 @@ export function settleSlots(
     return owner ? [{ owner, slots }] : [];
   });
   const claimed = claims.flatMap(({ owner, slots }) => claim(snapshot, owner, slots));
+  const givesUp = (id: string, slot: number) =>
+    id !== owners.get(slot) &&
+    masters.some(({ self }) => self.id === id && within(new Set([slot]), self.slots).length > 0);
   return [
+    // Valkey takes over a slot that it imports as soon as the source gives it up, and the owner would delete its keys.
+    ...close(snapshot, owners, (n, slot) =>
+      n.view.open.some((o) => o.slot === slot && o.kind === 'importing' && givesUp(o.peerId, slot)),
+    ),
     ...claims.flatMap(({ owner, slots }) => giveUps(masters, owner, slots)),
     // Of two masters that share the highest epoch, neither would get a new one with its claim, and nodes could not tell
     // which claim is newer.

@@ -82,19 +82,18 @@ function endMoves(source: Clustered, slots: readonly number[], how: EndMovesStep
 
 /**
  * The owner of a slot that is in a regular migration: it is the only claimant and migrates the slot to one node, which
- * is importing it.
+ * is importing it or already has some of its keys.
  */
 function plainSource(slot: number, masters: readonly Clustered[], keys: KeyCounts): Clustered | undefined {
   const [owner, ...more] = claimants(slot, masters);
   const going = owner?.view.open.find((o) => o.slot === slot && o.kind === 'migrating')?.peerId;
-  const [target, ...others] = masters.filter((m) =>
-    m.view.open.some((o) => o.slot === slot && o.kind === 'importing'),
-  );
-  const strange = masters.some(
-    (m) => m !== owner && m !== target && (keys.get(m.node.id)?.get(slot) ?? 0) > 0,
+  const [target, ...others] = masters.filter(
+    (m) =>
+      m.view.open.some((o) => o.slot === slot && o.kind === 'importing') ||
+      (m !== owner && (keys.get(m.node.id)?.get(slot) ?? 0) > 0),
   );
   const plain = more.length === 0 && others.length === 0 && going !== undefined && target?.self.id === going;
-  return plain && !strange ? owner : undefined;
+  return plain ? owner : undefined;
 }
 
 /** The master with most keys of a slot, the first one on a tie; undefined if none has any. */

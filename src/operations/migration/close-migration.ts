@@ -233,10 +233,9 @@ const undo = (budgetMs: number) => async (migration: MigrationContext, ways: rea
  * other. MULTI cannot make this atomic: Valkey 8.1 and 9.1 crash on SETSLOT inside it when they have replicas, and
  * servers that are out of memory reject it. Redis executes each batch without interruption anyway. Valkey waits for its
  * replicas between the commands, so for a moment clients of the old owner may be rejected, and clients of the target
- * may not find a key that the old owner has. There, the old owner must not import a slot before the target has
+ * may not find a key that the old owner has. On Valkey, the old owner must not import a slot before the target has
  * announced it (see {@link waitForLateGossip}); until then, clients are redirected in a circle for its keys.
- * @throws Failure naming the node that rejects a command, or the target when it does not respond; nothing was changed
- *   in that case
+ * @throws Failure naming the node that rejects a command or does not respond; slots that were reversed stay open
  */
 async function turnAround({ nodes, doubts, control }: MigrationContext, way: CountedMove): Promise<void> {
   const [owner, target] = [nodes.of(way.from), nodes.of(way.to)];

@@ -50,6 +50,7 @@ export async function returnKeys(
     const [from, owner] = [nodes.of(step.node.id), nodes.of(step.owner.id)];
     // An earlier step may have just given these slots to the owner.
     await waitForLateGossip([from]);
+    await operation.proveLock?.();
     for (const slot of eachSlot(step.slots)) {
       throwIfCancelled(operation.signal);
       // A client that was redirected here earlier may create a key just before the slot is closed.

@@ -137,6 +137,20 @@ describe('open slots', () => {
     expect(close(nodes)).toEqual(['choose']);
   });
 
+  it('leave the choice where the target has keys but is not importing, as after an interrupted undo', () => {
+    const nodes = [says(0, { open: open('migrating', 'B') }), says(1), says(2)];
+    expect(close(nodes, keys({ n1: { 5: 1 } }))).toEqual(['choose']);
+  });
+
+  it('are closed on a node that imports them before its source gives them up', () => {
+    const owners: Owners = { ...WHOLE, A: [[6, 5460]], C: [[5, 5], ...(WHOLE.C ?? [])] };
+    const nodes = [says(0), says(1, { open: open('importing', 'A') }), says(2, { owners })];
+    expect(close(nodes, keys({ n2: { 5: 9 } })).slice(0, 2)).toEqual([
+      'n1: CLUSTER SETSLOT 5 STABLE',
+      'n0: CLUSTER DELSLOTSRANGE 5 5',
+    ]);
+  });
+
   it.each([
     ['a third holds keys', [open('migrating', 'B'), open('importing', 'A'), []], { n2: { 5: 1 } }],
     [

@@ -4,7 +4,7 @@ import { createBackup, restoreBackup } from '../../src/app/backup';
 import { planPossibleDrill, runDrill } from '../../src/app/drill';
 import { failOver, promoteReplica } from '../../src/app/failover';
 import { moveSlots } from '../../src/app/migration';
-import { actOnNodes, type NodeActionName } from '../../src/app/node-actions';
+import { actOnNodes, lossByStopping, type NodeActionName } from '../../src/app/node-actions';
 import { addNodes, planAddition, removeNode } from '../../src/app/scaling';
 import { listBackups } from '../../src/docker/volumes';
 import { possibleFaults } from '../../src/domain/drill/plan-drill';
@@ -108,6 +108,9 @@ export const OPERATIONS: Readonly<
 
   async stop(window, topology) {
     const nodes = someNodes(window, topology);
+    // Users are asked before they stop the last copy of their data. Here the answer is no.
+    const [loss] = await lossByStopping(window.app.monitor, nodes);
+    if (loss) throw new Failure(loss);
     window.takes(nodes);
     await act(window, 'stop', topology, nodes);
     await sleep(window.random() * 6000);

@@ -8,7 +8,7 @@ import {
 import { planFailover } from '../../domain/failover/plan-failover';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { monitoredName } from '../../domain/node-health';
-import type { OperationContext } from '../../domain/operation-context';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -63,6 +63,7 @@ export async function execute(
 ): Promise<FailoverOutcome> {
   const actor = await connectNodes(monitor, topology, operation);
   const steps = new StepLog(operation, monitor.log);
+  let isPromoted = false;
   const context: FailoverContext = {
     plan,
     master: actor(plan.master),
@@ -70,10 +71,16 @@ export async function execute(
     others: plan.others.map(actor),
     steps,
     log: monitor.log,
+    onPromoted: () => {
+      isPromoted = true;
+    },
   };
   const sentinels = plan.sentinels.map(actor);
   steps.note(text('Failing over from {0} to {1}', plan.master.name, plan.to.name));
-  const outcome = await perform().catch((error: unknown) => {
+  const outcome = await perform().catch(async (error: unknown) => {
+    // With sentinels, they tell a node that returns whom to follow.
+    if (isPromoted && plan.method === 'switch' && !(error instanceof LockLost))
+      await rejoinStopped().catch((cause: unknown) => monitor.log.warn(errorMessage(cause)));
     if (error instanceof Failure || error instanceof Cancelled) throw error;
     throw new Failure(text('{0} could not be failed over', plan.master.name), {
       why: errorMessage(error),
@@ -87,6 +94,14 @@ export async function execute(
     await rejoinAsReplicas(monitor, topology, data, plan.to, steps);
   }
   return { from: plan.master.name, to: plan.to.name, ...outcome, steps: steps.steps };
+
+  /** A node that died before it had saved its new role would otherwise return in its old one. */
+  async function rejoinStopped(): Promise<void> {
+    await operation.proveLock?.();
+    await monitor.relist();
+    const now = monitor.store.get(topology.id) ?? topology;
+    await rejoinAsReplicas(monitor, now, [plan.master, ...plan.others, ...plan.absent], plan.to, steps);
+  }
 
   async function perform() {
     await openConnections([context.master, context.to, ...context.others, ...sentinels]);

@@ -36,6 +36,8 @@ export interface FailoverContext {
   readonly others: readonly FailoverNode[];
   readonly steps: StepLog;
   readonly log: Log;
+  /** Called once the replica has confirmed that it is master, from when on there is no way back. */
+  readonly onPromoted: () => void;
 }
 
 /**
@@ -67,6 +69,7 @@ export async function switchRoles(
     const tell = await prepare?.();
     await demote(master, to);
     await promoteOrTakeBack(master, to, pause);
+    context.onPromoted();
     steps.note(text('{0} is master', to.name));
     following = Promise.allSettled(others.map((o) => redirect(o, to)));
     // Sentinels immediately query the nodes they are told about. The old master must already report its new role: a

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../src/docker/files';
-import { render } from '../../../src/domain/text';
+import { render, type Text } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
+import { runFailover } from '../../../src/operations/failover/run-failover';
 import {
   killNodes,
   pauseNodes,
@@ -123,6 +124,21 @@ onServers('redis:8.0', (image) => {
     await startNodes(bed.monitor, [old.id], work());
     await keepsAll(t);
     expect(bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
+  });
+
+  test('an old master that dies right after a failover comes back as a replica', async () => {
+    const t = await create('replication', image);
+    await put(headOf(t), 100);
+    const [old, [next]] = [headOf(t), replicasOf(t)];
+    const step = (what: Text) => {
+      if (render(what) === `${next?.name} is master`) execFileSync('docker', ['kill', old.container.id]);
+    };
+    const failover = runFailover(bed.monitor, t.id, next?.id, { ...work(), step });
+    await expect(failover).rejects.toThrow('does not follow it');
+    await startNodes(bed.monitor, [old.id], work());
+    await keepsAll(t);
+    const masters = bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master');
+    expect(masters.map(({ name }) => name)).toEqual([next?.name]);
   });
 
   test('the last that has the data in its memory is not restarted', async () => {

@@ -11,7 +11,12 @@ import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { handOverBeforeRestart, promoteBeforeStart, secondMaster } from './failover/keep-newest-copy';
+import {
+  handOverBeforeRestart,
+  promoteBeforeStart,
+  saveRoleBeforeStop,
+  secondMaster,
+} from './failover/keep-newest-copy';
 import { replicasAhead } from './failover/newest-snapshot';
 import { forEachLimit, NotYet, waitUntil } from './wait';
 
@@ -109,11 +114,12 @@ async function notRunning(
 }
 
 /** Stops the nodes' containers; their servers may save first. @throws Failure, Cancelled */
-export function stopNodes(
+export async function stopNodes(
   monitor: EngineMonitor,
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
+  await forEachLimit(nodeIds, AT_A_TIME, (id) => saveRoleBeforeStop(monitor, id));
   return each(
     monitor,
     nodeIds,
@@ -164,6 +170,7 @@ export async function restartNodes(
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
     const handedOver = await handOverBeforeRestart(monitor, id, operation);
+    await saveRoleBeforeStop(monitor, id);
     await each(monitor, [id], operation, step, stopServer);
     // Not cancellable: the node would stay stopped.
     const started = await startNodes(monitor, [id], { ...operation, signal: NEVER });

@@ -1,4 +1,4 @@
-import { nodeByRef, nodeRef } from '../../domain/failover/failover-plan';
+import { nodeByRef, nodeRef, REWRITE } from '../../domain/failover/failover-plan';
 import {
   awaitsData,
   failingOver,
@@ -6,7 +6,7 @@ import {
   promotions,
   shardFor,
 } from '../../domain/failover/plan-failover';
-import { Failure } from '../../domain/failure';
+import { errorMessage, Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -142,6 +142,30 @@ export async function lossByStopping(
 }
 
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
+
+/**
+ * Runs before a server is stopped. If it would start in another role than it has now, its configuration is saved: a
+ * failover that was interrupted may not have got that far. Only for replication topologies created here, since sentinels
+ * and cluster nodes save roles by themselves. A server that does not respond is only logged.
+ * @throws Failure when the engine does not respond
+ */
+export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string): Promise<void> {
+  const { node, topology } = monitor.store.findNode(nodeId) ?? {};
+  if (topology?.shape !== 'replication' || topology.origin === 'discovered') return;
+  if (node?.container.state !== 'running') return;
+  const { follows } = await readStartup(await monitor.connect(), node.container.id);
+  try {
+    const connection = await monitor.connectionTo(nodeId);
+    const role = await connection.run(['ROLE'], ROLE_MS);
+    const isReplica = Array.isArray(role) && role[0] === 'slave';
+    if (isReplica !== Boolean(follows)) await connection.run(REWRITE);
+  } catch (error) {
+    monitor.log.warn(`${node.name}: its role was not saved: ${errorMessage(error)}`);
+  }
+}
+
+/** A server that does not tell its role within this time is stopped as it is, ms. */
+const ROLE_MS = 1500;
 
 /**
  * Checks whether a stopped node will come back as a second master because nothing tells it to follow the current one.

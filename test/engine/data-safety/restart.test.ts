@@ -10,6 +10,7 @@ import {
   pauseNodes,
   restartNodes,
   startNodes,
+  stopNodes,
   unpauseNodes,
 } from '../../../src/operations/lifecycle';
 import { onServers } from '../core';
@@ -124,6 +125,25 @@ onServers('redis:8.0', (image) => {
     await startNodes(bed.monitor, [old.id], work());
     await keepsAll(t);
     expect(bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
+  });
+
+  test('roles that a failover had no time to save outlast a restart and a stop', async () => {
+    const t = await create('replication', image);
+    await put(headOf(t), 100);
+    await keepsAll(t);
+    const [old, [next, third]] = [headOf(t), replicasOf(t)];
+    if (!next || !third) throw new Error('no replicas');
+    await bed.run(next, 'REPLICAOF', 'NO', 'ONE');
+    for (const node of [old, third])
+      await bed.run(node, 'REPLICAOF', next.container.ip ?? '', String(next.port));
+    await keepsAll(t);
+    await restartNodes(bed.monitor, [old.id], work());
+    await keepsAll(t);
+    await stopNodes(bed.monitor, [old.id, next.id], work());
+    await startNodes(bed.monitor, [old.id, next.id], work());
+    await keepsAll(t);
+    const masters = bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master');
+    expect(masters.map(({ name }) => name)).toEqual([next.name]);
   });
 
   test('an old master that dies right after a failover comes back as a replica', async () => {

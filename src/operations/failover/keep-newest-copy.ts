@@ -144,9 +144,9 @@ export async function lossByStopping(
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
 
 /**
- * Runs before a server is stopped. If it would start in another role than it has now, its configuration is saved: a
+ * Runs before a server is stopped. If it would start in a different role, its configuration is saved: a
  * failover that was interrupted may not have got that far. Only for replication topologies created here, since sentinels
- * and cluster nodes save roles by themselves. A server that does not respond is only logged.
+ * and cluster nodes save roles by themselves. If the server does not respond, that is only logged.
  * @throws Failure when the engine does not respond
  */
 export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string): Promise<void> {
@@ -164,7 +164,7 @@ export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string)
   }
 }
 
-/** A server that does not tell its role within this time is stopped as it is, ms. */
+/** A server that does not report its role within this time is stopped as it is, ms. */
 const ROLE_MS = 1500;
 
 /**

@@ -78,7 +78,7 @@ export async function execute(
   const sentinels = plan.sentinels.map(actor);
   steps.note(text('Failing over from {0} to {1}', plan.master.name, plan.to.name));
   const outcome = await perform().catch(async (error: unknown) => {
-    // With sentinels, they tell a node that returns whom to follow.
+    // Sentinels and clusters reconfigure a returning node by themselves.
     if (isPromoted && plan.method === 'switch' && !(error instanceof LockLost))
       await rejoinStopped().catch((cause: unknown) => monitor.log.warn(errorMessage(cause)));
     if (error instanceof Failure || error instanceof Cancelled) throw error;

@@ -36,7 +36,7 @@ export interface FailoverContext {
   readonly others: readonly FailoverNode[];
   readonly steps: StepLog;
   readonly log: Log;
-  /** Called once the replica has confirmed that it is master, from when on there is no way back. */
+  /** Called once the replica has confirmed that it is master. After that, there is no way back. */
   readonly onPromoted: () => void;
 }
 

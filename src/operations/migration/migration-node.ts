@@ -116,7 +116,8 @@ export function replicatesSlots({ answer }: NodeSnapshot): boolean {
 const LATE_GOSSIP_MS = 500;
 
 /**
- * Waits until it is safe for nodes to import slots that may have just changed their owner.
+ * Gives late messages time to arrive before nodes import slots that may have just changed their owner. This is no
+ * guarantee: a message can be later still (docs/data-safety.md).
  *
  * Since Valkey 8, a node takes over a slot that it imports when a message from the source does not claim it, even if
  * the message was sent before the source became the owner. The source then deletes its keys in that slot

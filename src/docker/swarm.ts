@@ -78,6 +78,7 @@ export class SwarmEngine extends Engine {
     if (this.#router.machines.length === 0) {
       await this.#findMachines(signal);
       await this.#listMembers(signal);
+      // This fails only if machines do not respond, which `absentMachines` already reports.
       this.#timer = setInterval(() => void this.#lookAgain().catch(() => {}), LOOK_AGAIN_MS).unref();
     }
     await this.#router.askAll({ ...GET, path: '/version', abortSignal: signal });

@@ -7,6 +7,7 @@ import {
 } from '../docker/containers';
 import type { Engine } from '../docker/engine';
 import { startServer, stopServer } from '../docker/start-server';
+import { throwIfCancelled } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
@@ -113,19 +114,28 @@ async function notRunning(
   });
 }
 
+/** Stops a container in such a way that its servers start again in the roles that they have now. */
+const stopInRole =
+  (monitor: EngineMonitor, nodeIds: readonly string[]): Act =>
+  async (engine, containerId, signal) => {
+    for (const { id, container } of nodesOf(monitor, nodeIds))
+      if (container.id === containerId) await saveRoleBeforeStop(monitor, id);
+    throwIfCancelled(signal);
+    await stopServer(engine, containerId, signal);
+  };
+
 /** Stops the nodes' containers; their servers may save first. @throws Failure, Cancelled */
-export async function stopNodes(
+export function stopNodes(
   monitor: EngineMonitor,
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
-  await forEachLimit(nodeIds, AT_A_TIME, (id) => saveRoleBeforeStop(monitor, id));
   return each(
     monitor,
     nodeIds,
     operation,
     (name) => text('Stopping {0}, which may save its data first', name),
-    stopServer,
+    stopInRole(monitor, nodeIds),
   );
 }
 
@@ -170,8 +180,7 @@ export async function restartNodes(
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
     const handedOver = await handOverBeforeRestart(monitor, id, operation);
-    await saveRoleBeforeStop(monitor, id);
-    await each(monitor, [id], operation, step, stopServer);
+    await each(monitor, [id], operation, step, stopInRole(monitor, [id]));
     // Not cancellable: the node would stay stopped.
     const started = await startNodes(monitor, [id], { ...operation, signal: NEVER });
     remarks.push(...(handedOver ? [{ node: id, what: handedOver }] : []), ...started);

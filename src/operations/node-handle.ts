@@ -51,6 +51,18 @@ export const addressForPeers = ({ address, port, alsoAt }: NodeHandle): string =
 export const isData = (m: NodeHandle) => m.role !== 'sentinel';
 
 /**
+ * The role that a server reports right now: `master`, `slave` or `sentinel`.
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function roleOf(
+  { connection }: Pick<NodeHandle, 'connection'>,
+  timeoutMs?: number,
+): Promise<string> {
+  const reply = await connection.run(['ROLE'], timeoutMs);
+  return String(Array.isArray(reply) ? reply[0] : reply);
+}
+
+/**
  * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
  * wrong, but not what was being attempted. Failures, cancellations and defects are returned unchanged.
  */

@@ -7,11 +7,11 @@ import { configSignature } from '../../domain/parse/cluster-nodes';
 import type { ClusterView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/connection';
-import { type FailoverNode, readClusterView } from '../node-handle';
+import { type FailoverNode, readClusterView, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { rest } from '../wait';
 import { waitUntilNear } from './catch-up';
-import { type FailoverContext, roleOf, SETTLE_MS, type StepLog } from './switch-roles';
+import { type FailoverContext, SETTLE_MS, type StepLog } from './switch-roles';
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
 const SERVER_MS = 6000;

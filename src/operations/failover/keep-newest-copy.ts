@@ -15,6 +15,7 @@ import { type Text, text } from '../../domain/text';
 import { keysOf, masterOf, observedRole, topologyStructure } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { roleOf } from '../node-handle';
 import { persistenceOf } from '../persistence';
 import { NotYet, waitUntil } from '../wait';
 import { hasMoreThanFile } from './append-only-file';
@@ -144,9 +145,10 @@ export async function lossByStopping(
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
 
 /**
- * Runs before a server is stopped. If it would start in a different role, its configuration is saved: a
- * failover that was interrupted may not have got that far. Only for replication topologies created here, since sentinels
- * and cluster nodes save roles by themselves. If the server does not respond, that is only logged.
+ * Runs before a server is stopped. If it would start in a different role, its configuration is saved: an interrupted
+ * failover may not have got that far, and neither does a REPLICAOF that was typed by hand. Only for replication
+ * topologies created here, since sentinels and cluster nodes save roles by themselves. A server that does not respond
+ * must still be stoppable, so that is only logged; {@link secondMaster} warns when it is started.
  * @throws Failure when the engine does not respond
  */
 export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string): Promise<void> {
@@ -156,8 +158,7 @@ export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string)
   const { follows } = await readStartup(await monitor.connect(), node.container.id);
   try {
     const connection = await monitor.connectionTo(nodeId);
-    const role = await connection.run(['ROLE'], ROLE_MS);
-    const isReplica = Array.isArray(role) && role[0] === 'slave';
+    const isReplica = (await roleOf({ connection }, ROLE_MS)) === 'slave';
     if (isReplica !== Boolean(follows)) await connection.run(REWRITE);
   } catch (error) {
     monitor.log.warn(`${node.name}: its role was not saved: ${errorMessage(error)}`);

@@ -20,12 +20,12 @@ import { text } from '../../domain/text';
 import { masterOf, observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ServerError } from '../../redis/connection';
-import { connectNodes, explained, type FailoverNode, openConnections } from '../node-handle';
+import { connectNodes, explained, type FailoverNode, openConnections, roleOf } from '../node-handle';
 import { settleAll } from '../wait';
 import { clusterFailover, proveClusterAgrees } from './cluster-failover';
 import { rejoinAsReplicas } from './rejoin-as-replica';
 import { announceMaster, helloSenders, requestEpoch } from './sentinel-election';
-import { makeMaster, proveRoles, redirect, roleOf, StepLog, saveConfigurations } from './switch-roles';
+import { makeMaster, proveRoles, redirect, StepLog, saveConfigurations } from './switch-roles';
 
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
 const ELECTED_MS = 15_000;
@@ -98,7 +98,7 @@ async function carryOut(
         : await electReplica(to, others, answering(topology).map(actor), method, steps);
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    const role = await roleOf(to).catch((again: unknown) => errorMessage(again));
+    const role = await roleOf(to, 1000).catch((again: unknown) => errorMessage(again));
     if (role === 'master') await rejoining?.bringBack();
     else if (role === 'slave') await rejoining?.undo();
     if (role !== 'master' && fenced)

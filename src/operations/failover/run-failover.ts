@@ -1,6 +1,7 @@
 import { assertChecks } from '../../domain/checks';
 import {
   type FailoverOutcome,
+  type NodeRef,
   nodeByRef,
   nodeRef,
   type SwitchPlan,
@@ -16,7 +17,7 @@ import { connectNodes, openConnections } from '../node-handle';
 import { failOverCluster } from './cluster-failover';
 import { rejoinAsReplicas } from './rejoin-as-replica';
 import { failOverSentinel } from './sentinel-failover';
-import { type FailoverContext, failOverReplication, StepLog } from './switch-roles';
+import { type FailoverContext, failOverReplication, NotFollowing, StepLog } from './switch-roles';
 
 /**
  * Fails a master over to a replica without losing an acknowledged write. Returns when the roles have changed, every
@@ -79,8 +80,11 @@ export async function execute(
   steps.note(text('Failing over from {0} to {1}', plan.master.name, plan.to.name));
   const outcome = await perform().catch(async (error: unknown) => {
     // Sentinels and clusters reconfigure a returning node by themselves.
-    if (isPromoted && plan.method === 'switch' && !(error instanceof LockLost))
-      await rejoinStopped().catch((cause: unknown) => monitor.log.warn(errorMessage(cause)));
+    if (isPromoted && plan.method === 'switch' && !(error instanceof LockLost)) {
+      const rejoined = await rejoinStopped().catch((cause: unknown) => monitor.log.warn(errorMessage(cause)));
+      if (error instanceof NotFollowing && rejoined?.some(({ id }) => id === error.node.id))
+        throw stoppedMeanwhile(error, plan.to);
+    }
     if (error instanceof Failure || error instanceof Cancelled) throw error;
     throw new Failure(text('{0} could not be failed over', plan.master.name), {
       why: errorMessage(error),
@@ -95,12 +99,17 @@ export async function execute(
   }
   return { from: plan.master.name, to: plan.to.name, ...outcome, steps: steps.steps };
 
-  /** A node that died before it had saved its new role would otherwise return in its old one. */
-  async function rejoinStopped(): Promise<void> {
+  /**
+   * A node that died before it had saved its new role would otherwise return in its old one.
+   * @returns the nodes that will start as replicas
+   */
+  async function rejoinStopped(): Promise<NodeRef[]> {
     await operation.proveLock?.();
     await monitor.relist();
     const now = monitor.store.get(topology.id) ?? topology;
-    await rejoinAsReplicas(monitor, now, [plan.master, ...plan.others, ...plan.absent], plan.to, steps);
+    const nodes = [plan.master, ...plan.others, ...plan.absent];
+    const { untold } = await rejoinAsReplicas(monitor, now, nodes, plan.to, steps);
+    return nodes.filter((node) => !untold.includes(node));
   }
 
   async function perform() {
@@ -126,3 +135,11 @@ export async function execute(
     }
   }
 }
+
+const stoppedMeanwhile = ({ node, why, cause }: NotFollowing, master: NodeRef): Failure =>
+  new Failure(text('{0} is now master, but {1} stopped during the failover', master.name, node.name), {
+    why,
+    next: text('Start {0}; it will come back as a replica.', node.name),
+    remedies: ['showLog'],
+    cause,
+  });

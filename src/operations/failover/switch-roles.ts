@@ -4,6 +4,7 @@ import {
   DROP_CLIENTS,
   type FailoverOutcome,
   type LoggedStep,
+  type NodeRef,
   PROMOTE,
   RELEASE,
   REWRITE,
@@ -18,7 +19,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { render, type Text, text } from '../../domain/text';
 import { NoReply, ServerError } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
-import type { FailoverNode } from '../node-handle';
+import { type FailoverNode, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced } from './catch-up';
 import type { WritePause } from './pause-writes';
@@ -78,7 +79,7 @@ export async function switchRoles(
     await sendUntilAccepted(
       master,
       plan.hold === 'pause' ? [DROP_CLIENTS, RELEASE] : [DROP_CLIENTS],
-      (cause) => unled(master, to, cause),
+      (cause) => new NotFollowing(master, to, cause),
     );
     released = performance.now();
     steps.note(text('{0} follows it; its clients reconnect to the new master', master.name));
@@ -120,11 +121,6 @@ const TAKE_BACK_MS = 30_000;
 
 /** How long a replica that may still become a second master is waited for, in ms. Clients can write meanwhile. */
 const FROZEN_MS = 30_000;
-
-export async function roleOf(node: FailoverNode, timeoutMs = 1000): Promise<string> {
-  const reply = await node.connection.run(['ROLE'], timeoutMs);
-  return Array.isArray(reply) ? String(reply[0]) : String(reply);
-}
 
 /**
  * Promotes a replica. If it does not respond, it is asked once more for its role; if that fails too, it counts as not
@@ -226,7 +222,7 @@ export async function redirect(
   await sendUntilAccepted(
     replica,
     [replicaOfCommand(master.place)],
-    (cause) => unled(replica, master, cause),
+    (cause) => new NotFollowing(replica, master, cause),
     forMs,
   );
 }
@@ -268,13 +264,19 @@ const leaderless = (master: FailoverNode, to: FailoverNode, cause: unknown): Fai
     },
   );
 
-function unled(node: FailoverNode, master: FailoverNode, cause: unknown): Failure {
-  return new Failure(text('{0} is now master, but {1} does not follow it', master.name, node.name), {
-    why: errorMessage(cause),
-    next: text('Stop {0} until it can be reconfigured: writes it accepts will be lost.', node.name),
-    remedies: ['showLog'],
-    cause,
-  });
+/** A node could not be made to follow the master. */
+export class NotFollowing extends Failure {
+  readonly node: NodeRef;
+
+  constructor(node: FailoverNode, master: FailoverNode, cause: unknown) {
+    super(text('{0} is now master, but {1} does not follow it', master.name, node.name), {
+      why: errorMessage(cause),
+      next: text('Stop {0} until it can be reconfigured: writes it accepts will be lost.', node.name),
+      remedies: ['showLog'],
+      cause,
+    });
+    this.node = node.place;
+  }
 }
 
 /**
@@ -322,7 +324,9 @@ export async function saveConfigurations(actors: readonly FailoverNode[], log: L
  */
 export async function proveRoles(master: FailoverNode, replicas: readonly FailoverNode[]): Promise<Check[]> {
   const one = checkUntil(text('{0} is the only master', master.name), SETTLE_MS, NEVER, async () => {
-    const roles = await Promise.all([master, ...replicas].map(async (a) => ({ a, role: await roleOf(a) })));
+    const roles = await Promise.all(
+      [master, ...replicas].map(async (a) => ({ a, role: await roleOf(a, 1000) })),
+    );
     return {
       passed: roles.every(({ a, role }) => (role === 'master') === (a.place.id === master.place.id)),
       evidence: roles.map(({ a, role }) => `${a.name}: ${role}`),

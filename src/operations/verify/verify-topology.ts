@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Shape } from '../../domain/spec';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { isData, type NodeHandle, nodeHandles } from '../node-handle';
+import { isData, type NodeHandle, nodeHandles, roleOf } from '../node-handle';
 import { checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */
@@ -172,9 +172,4 @@ async function proveCopies(
     ...(askable ? [proveLinks(master, replicas, patienceMs, signal)] : []),
     ...(writes ? [proveWrite(master, replicas, undefined, patienceMs, signal)] : []),
   ]);
-}
-
-async function roleOf(node: NodeHandle): Promise<string> {
-  const reply = await node.connection.run(['ROLE']);
-  return Array.isArray(reply) ? String(reply[0]) : String(reply);
 }

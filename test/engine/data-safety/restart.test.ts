@@ -154,7 +154,7 @@ onServers('redis:8.0', (image) => {
       if (render(what) === `${next?.name} is master`) execFileSync('docker', ['kill', old.container.id]);
     };
     const failover = runFailover(bed.monitor, t.id, next?.id, { ...work(), step });
-    await expect(failover).rejects.toThrow('does not follow it');
+    await expect(failover).rejects.toThrow(`${old.name} stopped during the failover`);
     await startNodes(bed.monitor, [old.id], work());
     await keepsAll(t);
     const masters = bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master');

@@ -1,6 +1,11 @@
-import { expect, test } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { Failure } from '../../../src/domain/failure';
+import { LockLost } from '../../../src/domain/operation-context';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
-import { undoMigration } from '../../../src/operations/migration/close-migration';
+import { text } from '../../../src/domain/text';
+import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { fill } from '../../bench/reshard/slot-data';
 import { work } from '../create/bed';
@@ -16,6 +21,8 @@ const SLOTS = 33;
 
 /** If the target accepts the keys, an announcement arrives too late in only about one round in thirty. */
 const ROUNDS = 8;
+
+const FROZEN_MS = 15_000;
 
 /** Opens slots and moves one key of each. */
 async function migratePartly(from: NodeSnapshot, to: NodeSnapshot, slots: readonly number[]): Promise<void> {
@@ -50,4 +57,58 @@ test.each([
     }
   },
   180_000,
+);
+
+/** A cluster whose undo has to reverse one slot, because the target rejects keys. */
+async function withSlotToReverse() {
+  const t = await create('cluster', 'valkey/valkey:9.1');
+  await fill(bed.monitor, t, KEYS);
+  const [from, to] = [master(t, 0), master(t, 1)];
+  const slots = firstSlots(from, 1);
+  await migratePartly(from, to, slots);
+  await bed.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
+  const has = async (node: NodeSnapshot, arrow: string) =>
+    String(await bed.run(node, 'CLUSTER', 'NODES')).includes(`[${slots[0]}${arrow}`);
+  /** Whether the undo waits: the target migrates the slot back, and the old owner does not import it yet. */
+  const isWaiting = async () => (await has(to, '->-')) && !(await has(from, '-<-'));
+  return { id: t.id, from, to, isWaiting };
+}
+
+test('an undo that is interrupted while it waits can be finished', async () => {
+  const { id, to, isWaiting } = await withSlotToReverse();
+  const proveLock = async () => {
+    if (await isWaiting()) throw new LockLost(text('Another window has taken over'));
+  };
+  await expect(undoMigration(bed.monitor, new Migrations(), id, { ...work(), proveLock })).rejects.toThrow();
+  expect(await isWaiting()).toBe(true);
+  await bed.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
+  await finishMigration(bed.monitor, new Migrations(), id, work());
+  expect(await harm(bed, id, KEYS)).toEqual(UNHARMED);
+}, 90_000);
+
+test.each(['from', 'to'] as const)(
+  'an undo loses no key when a master freezes while it waits (%s)',
+  async (side) => {
+    const cluster = await withSlotToReverse();
+    const { id, to, isWaiting } = cluster;
+    const freeze = async () => {
+      await vi.waitUntil(isWaiting, { timeout: 20_000, interval: 10 });
+      await pauseNodes(bed.monitor, [cluster[side].id], work());
+      await sleep(FROZEN_MS);
+      await unpauseNodes(bed.monitor, [cluster[side].id], work());
+    };
+    const [undone, frozen] = await Promise.allSettled([
+      undoMigration(bed.monitor, new Migrations(), id, work()),
+      freeze(),
+    ]);
+    if (frozen.status === 'rejected') throw frozen.reason;
+    await bed.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
+    // It may give up on a node that is frozen for so long.
+    if (undone.status === 'rejected') {
+      expect(undone.reason).toBeInstanceOf(Failure);
+      await finishMigration(bed.monitor, new Migrations(), id, work());
+    }
+    expect(await harm(bed, id, KEYS)).toEqual(UNHARMED);
+  },
+  120_000,
 );

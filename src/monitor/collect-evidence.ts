@@ -26,9 +26,10 @@ import type { Log } from '../domain/log';
 import { readSentinelFile } from '../domain/parse/sentinel';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { observedRole, selfPeer, serversBeside } from '../domain/topology';
-import { NodeConnection, ServerError } from '../redis/connection';
+import { NodeConnection } from '../redis/connection';
 import { dialTcp, type Target } from '../redis/dial';
 import { askDataEvidence, askSentinelEvidence, countKeysIn } from '../redis/query-evidence';
+import { ServerError } from '../redis/reply';
 import { readStartup } from './discovery/startup';
 
 /** What is needed to gather evidence about a topology's nodes. */

@@ -4,7 +4,7 @@ import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { ServerError } from '../redis/connection';
+import { ServerError } from '../redis/reply';
 import { type NodeHandle, nodeHandles } from './node-handle';
 import { NotYet, waitUntil } from './wait';
 

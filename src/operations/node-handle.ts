@@ -13,8 +13,9 @@ import type {
 import { type Text, text } from '../domain/text';
 import { observedRole } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { NodeConnection, NoReply, type Reply, ServerError } from '../redis/connection';
+import { NodeConnection } from '../redis/connection';
 import { NoRoute } from '../redis/dial';
+import { NoReply, type Reply, ServerError } from '../redis/reply';
 
 /** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
 export interface NodeHandle {

@@ -8,9 +8,10 @@ import type { NodeSnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
 import { topologyStructure } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { type NodeConnection, ServerError } from '../redis/connection';
+import type { NodeConnection } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
 import { overNetwork } from '../redis/dial';
+import { ServerError } from '../redis/reply';
 
 /** Time between two looks at a node, ms. */
 const EVERY_MS = 250;

@@ -1,6 +1,7 @@
 import { Failure } from '../domain/failure';
-import { ConnectionLost, type NodeConnection, NoReply, ServerError } from './connection';
+import type { NodeConnection } from './connection';
 import { dial, NoRoute, type Target } from './dial';
+import { ConnectionLost, NoReply, ServerError } from './reply';
 import { isUntrusted, secure } from './tls';
 
 /**

@@ -2,7 +2,8 @@ import { parseServerAccess } from '../domain/create/acl';
 import type { ConfigEvidence, Counters, MonitoredEvidence, ServerAccess, SlotKeys } from '../domain/evidence';
 import { parseInfo } from '../domain/parse/info';
 import { fieldsOf } from '../domain/parse/sentinel';
-import { type NodeConnection, type Reply, ServerError } from './connection';
+import type { NodeConnection } from './connection';
+import { type Reply, ServerError } from './reply';
 
 /** Time limit per node, ms. Nothing waits for this result, but it shares its connection with regular polling. */
 const ANSWER_MS = 3000;

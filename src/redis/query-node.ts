@@ -3,8 +3,9 @@ import { clusterView } from '../domain/parse/cluster-nodes';
 import { parseInfo, replicationFacts, serverFacts } from '../domain/parse/info';
 import { fieldsOf, sentinelView } from '../domain/parse/sentinel';
 import type { Answer, UnreachableReason } from '../domain/snapshot';
-import { ConnectionLost, type NodeConnection, NoReply, type Reply, ServerError } from './connection';
+import type { NodeConnection } from './connection';
 import { NoRoute } from './dial';
+import { ConnectionLost, NoReply, type Reply, ServerError } from './reply';
 import { isUntrusted } from './tls';
 
 /** The kind of server, which determines the commands to send. */

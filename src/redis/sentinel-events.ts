@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../domain/failure';
-import { type Client, NoReply, openClient, within } from './connection';
 import type { Target } from './dial';
+import { type Client, openClient } from './open-client';
+import { NoReply, within } from './reply';
 
 interface SentinelHandlers {
   /** @param channel the event, such as `+sdown` */

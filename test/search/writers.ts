@@ -6,7 +6,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import { nodeAt, observedRole } from '../../src/domain/topology';
 import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { ownConnection } from '../../src/operations/node-handle';
-import { type NodeConnection, ServerError } from '../../src/redis/connection';
+import type { NodeConnection } from '../../src/redis/connection';
+import { ServerError } from '../../src/redis/reply';
 import { lacking } from './recover';
 
 const PACE_MS = 5;

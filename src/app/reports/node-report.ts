@@ -13,7 +13,8 @@ import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '
 import { type Text, text } from '../../domain/text';
 import { nodeAt } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { type NodeConnection, ServerError } from '../../redis/connection';
+import type { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { type ConfigFile, configSection } from './config-section';
 import { type Document, note, rows, type Section, stamp, type TableRow, when } from './document';
 import {

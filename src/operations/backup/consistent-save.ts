@@ -6,7 +6,8 @@ import type { Log } from '../../domain/log';
 import { NEVER } from '../../domain/operation-context';
 import { parseInfo, serverFacts } from '../../domain/parse/info';
 import { text } from '../../domain/text';
-import { type NodeConnection, ServerError } from '../../redis/connection';
+import type { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { pauseWrites, type WritePause } from '../failover/pause-writes';
 import { NotYet, waitUntil } from '../wait';
 

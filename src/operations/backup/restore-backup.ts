@@ -10,7 +10,7 @@ import { randomPassword } from '../../domain/secrets';
 import { text } from '../../domain/text';
 import { withAllowedSizes } from '../../domain/validate-spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { choosePorts, createTopology } from '../create/create-topology';
 import { explained } from '../node-handle';
 import { removeByLabel } from '../remove-topology';

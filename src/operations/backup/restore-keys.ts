@@ -5,7 +5,8 @@ import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { slotOwners } from '../../domain/slots/slot-owners';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { type BytesReply, type NodeConnection, ServerError } from '../../redis/connection';
+import type { NodeConnection } from '../../redis/connection';
+import { type BytesReply, ServerError } from '../../redis/reply';
 import { ownConnection } from '../node-handle';
 import type { DataMasters } from './create-backup';
 

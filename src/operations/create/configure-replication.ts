@@ -2,8 +2,8 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
-import { isLoading, NoReply, NotRedis } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
+import { isLoading, NoReply, NotRedis } from '../../redis/reply';
 import { isData, type NodeHandle } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 

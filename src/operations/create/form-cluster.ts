@@ -10,7 +10,7 @@ import type { SlotRange } from '../../domain/slots/slot-ranges';
 import type { ClusterView } from '../../domain/snapshot';
 import type { ClusterSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { type NodeHandle, readClusterView } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { linkUp, waitForServer } from './configure-replication';

@@ -15,8 +15,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { nodeAt } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { NodeConnection, type Reply, ServerError } from '../../redis/connection';
+import { NodeConnection } from '../../redis/connection';
 import { overNetwork } from '../../redis/dial';
+import { type Reply, ServerError } from '../../redis/reply';
 
 /** Pause between two writes, in ms. */
 const PACE_MS = 5;

@@ -16,7 +16,7 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { ContainerFacts, NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { dumpFileOf, hasSaved, idle, saveAgain, tidy, trySaving } from '../backup/consistent-save';
 import { promoteBeforeStart } from '../failover/keep-newest-copy';
 import { restartNodes } from '../lifecycle';

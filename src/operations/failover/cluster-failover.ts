@@ -6,7 +6,7 @@ import { NEVER } from '../../domain/operation-context';
 import { configSignature } from '../../domain/parse/cluster-nodes';
 import type { ClusterView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { type FailoverNode, readClusterView, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { rest } from '../wait';

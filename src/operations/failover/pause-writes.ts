@@ -10,7 +10,7 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import type { FailoverNode } from '../node-handle';
 
 /** Resuming writes must not fail, so it is tried this often, at this interval. */

@@ -19,7 +19,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { masterOf, observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { connectNodes, explained, type FailoverNode, openConnections, roleOf } from '../node-handle';
 import { settleAll } from '../wait';
 import { clusterFailover, proveClusterAgrees } from './cluster-failover';

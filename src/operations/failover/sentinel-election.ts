@@ -3,7 +3,7 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import type { FailoverNode } from '../node-handle';
 
 /**

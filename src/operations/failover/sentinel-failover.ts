@@ -6,7 +6,7 @@ import { fieldsOf, sentinelView } from '../../domain/parse/sentinel';
 import type { Login } from '../../domain/secrets';
 import type { SentinelView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
 import type { FailoverNode } from '../node-handle';
 import { checkUntil } from '../verify/checks';

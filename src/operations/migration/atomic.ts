@@ -8,7 +8,7 @@ import {
 } from '../../domain/migration/migration-method';
 import { rangesOf } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
-import { isLoading, ServerError } from '../../redis/connection';
+import { isLoading, ServerError } from '../../redis/reply';
 import { settleAll } from '../wait';
 import type { MigrationContext } from './migrate';
 import { type CountedMove, keysIn, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';

@@ -9,7 +9,7 @@ import { rangesOf } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { demandOneDatabase, listKeys, moveKeyByKey, type SlotTransfer } from './key-by-key';
 import { askedNow, type MigrationContext, migrate } from './migrate';
 import { MigrateConnections } from './migrate-connections';

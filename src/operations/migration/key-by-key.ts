@@ -7,7 +7,7 @@ import { countSlots } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots } from '../../domain/topology';
-import { type BytesReply, ServerError } from '../../redis/connection';
+import { type BytesReply, ServerError } from '../../redis/reply';
 import { forEachLimit, settleAll } from '../wait';
 import type { KeysInDoubt } from './keys-in-doubt';
 import type { MigrationCounter } from './migrate';

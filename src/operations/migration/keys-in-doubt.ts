@@ -1,4 +1,4 @@
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import type { MigrationNode } from './migration-node';
 
 const ANSWER_MS = 1000;

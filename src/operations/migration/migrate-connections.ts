@@ -2,7 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { CallSize, Pace } from '../../domain/migration/migration-method';
 import { text } from '../../domain/text';
-import type { BytesReply, NodeConnection, ServerError } from '../../redis/connection';
+import type { NodeConnection } from '../../redis/connection';
+import type { BytesReply, ServerError } from '../../redis/reply';
 import type { MigrationNode } from './migration-node';
 
 type Command = readonly (string | Buffer)[];

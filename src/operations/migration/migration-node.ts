@@ -8,9 +8,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { selfPeer } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { NodeConnection, ServerError } from '../../redis/connection';
+import { NodeConnection } from '../../redis/connection';
 import type { Target } from '../../redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../redis/query-evidence';
+import { ServerError } from '../../redis/reply';
 import { explained } from '../node-handle';
 import { settleAll } from '../wait';
 

@@ -5,7 +5,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { formatSlots, rangesOf } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
-import type { BytesReply, ServerError } from '../../redis/connection';
+import type { BytesReply, ServerError } from '../../redis/reply';
 import { printableKey } from './migrate-keys';
 import type { MigrationNode } from './migration-node';
 

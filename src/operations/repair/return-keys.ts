@@ -5,7 +5,8 @@ import type { Login } from '../../domain/secrets';
 import { eachSlot } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { type BytesReply, type NodeConnection, ServerError } from '../../redis/connection';
+import type { NodeConnection } from '../../redis/connection';
+import { type BytesReply, ServerError } from '../../redis/reply';
 import { differs, migrateAuth, printableKey, sameValue } from '../migration/migrate-keys';
 import {
   countByDatabase,

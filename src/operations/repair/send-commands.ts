@@ -4,7 +4,7 @@ import { type CommandStep, PASSWORD, shownCommand } from '../../domain/repair/re
 import type { Login } from '../../domain/secrets';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { type Reply, ServerError } from '../../redis/connection';
+import { type Reply, ServerError } from '../../redis/reply';
 
 /** The server may rewrite its configuration file, or add or delete thousands of slots. In ms. */
 const ANSWER_MS = 20_000;

@@ -7,7 +7,7 @@ import { isListedAt } from '../../domain/scaling/plan-removal';
 import type { Login } from '../../domain/secrets';
 import type { SentinelView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { introduce, monitorCommands } from '../create/configure-sentinels';
 import { type NodeHandle, type RemovedNode, readClusterView } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';

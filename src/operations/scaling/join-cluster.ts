@@ -2,7 +2,7 @@ import { Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { ClusterView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { type Reply, ServerError } from '../../redis/connection';
+import { type Reply, ServerError } from '../../redis/reply';
 import { linkUp, waitForServer } from '../create/configure-replication';
 import { agreement } from '../create/form-cluster';
 import { type NodeHandle, readClusterView } from '../node-handle';

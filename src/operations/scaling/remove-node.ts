@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { observedRole, ownSlots, topologyStructure } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { isLoading } from '../../redis/connection';
+import { isLoading } from '../../redis/reply';
 import { linkUp } from '../create/configure-replication';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { agreement } from '../create/form-cluster';

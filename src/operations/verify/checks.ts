@@ -9,7 +9,7 @@ import { keyInSlots } from '../../domain/slots/key-slot';
 import { countSlots, type SlotRange } from '../../domain/slots/slot-ranges';
 import type { ClusterPeer } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { ServerError } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { addressForPeers, isAt, type NodeHandle, readClusterView } from '../node-handle';
 
 /** The result of a check: its evidence, and whether it passed. */

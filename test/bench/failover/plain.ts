@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { topologyStructure } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { NoReply } from '../../../src/redis/connection';
+import { NoReply } from '../../../src/redis/reply';
 
 const WITHIN_MS = 30_000;
 

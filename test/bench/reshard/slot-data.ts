@@ -2,7 +2,7 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole, ownSlots } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { ServerError } from '../../../src/redis/connection';
+import { ServerError } from '../../../src/redis/reply';
 
 /** Slots asked for at a time: a server is busy with one round for a few ms. */
 const ROUND = 256;

@@ -2,7 +2,7 @@ import { keySlotOfBytes } from '../../../src/domain/slots/key-slot';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole } from '../../../src/domain/topology';
-import { ServerError } from '../../../src/redis/connection';
+import { ServerError } from '../../../src/redis/reply';
 import type { Bed } from '../create/bed';
 
 type Command = readonly (string | Buffer)[];

@@ -8,9 +8,10 @@ import { errorMessage } from '../../../src/domain/failure';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { serverTarget } from '../../../src/monitor/server-target';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { NodeConnection, ServerError } from '../../../src/redis/connection';
+import { NodeConnection } from '../../../src/redis/connection';
 import { ROUTE_NAMES, type RouteName, type Target } from '../../../src/redis/dial';
 import { queryNode } from '../../../src/redis/query-node';
+import { ServerError } from '../../../src/redis/reply';
 import { Bed, node, work } from './bed';
 
 const bed = new Bed();

@@ -1,7 +1,8 @@
 import type { Login } from '../../../src/domain/secrets';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { type NodeConnection as Connection, NodeConnection, type Reply } from '../../../src/redis/connection';
+import { NodeConnection } from '../../../src/redis/connection';
+import type { Reply } from '../../../src/redis/reply';
 
 /** A node's reply to a command of this user; errors are returned as text. @param login undefined: not logged in */
 export async function saysTo(
@@ -12,7 +13,7 @@ export async function saysTo(
 ): Promise<Reply> {
   const target = monitor.targetTo(node.id);
   if (!target) throw new Error(`no way to ${node.name}`);
-  const connection: Connection = new NodeConnection({ ...target, login: async () => login });
+  const connection: NodeConnection = new NodeConnection({ ...target, login: async () => login });
   try {
     return await connection.run(command);
   } catch (error) {

@@ -17,7 +17,7 @@ import { render, text } from '../../../src/domain/text';
 import { sentinelTimelineEvent } from '../../../src/domain/timeline/sentinel-events';
 import { specProblems } from '../../../src/domain/validate-spec';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { ServerError } from '../../../src/redis/connection';
+import { ServerError } from '../../../src/redis/reply';
 import { failureSentence } from '../../../src/ui/localize';
 import { NodeLogs } from '../../../src/ui/node-logs';
 import { outputChannels } from '../fake-vscode';

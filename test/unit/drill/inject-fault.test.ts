@@ -11,7 +11,7 @@ import { LockLost, NEVER, type OperationContext } from '../../../src/domain/oper
 import { text } from '../../../src/domain/text';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { beginFault, continueFault } from '../../../src/operations/drill/inject-fault';
-import { ConnectionLost, ServerError } from '../../../src/redis/connection';
+import { ConnectionLost, ServerError } from '../../../src/redis/reply';
 
 /** An engine and a server that only remember what they were told. */
 let server: Server;

@@ -3,7 +3,8 @@ import { Cancelled, Failure } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import { pauseUntilSynced } from '../../../src/operations/failover/catch-up';
 import type { FailoverNode } from '../../../src/operations/node-handle';
-import type { NodeConnection, Reply } from '../../../src/redis/connection';
+import type { NodeConnection } from '../../../src/redis/connection';
+import type { Reply } from '../../../src/redis/reply';
 
 /** Stands for a node: answers as told, and remembers what it was sent. */
 function actor(

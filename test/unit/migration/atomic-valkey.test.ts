@@ -5,7 +5,7 @@ import type {
   MigrationNode,
   MigrationNodes,
 } from '../../../src/operations/migration/migration-node';
-import { ServerError } from '../../../src/redis/connection';
+import { ServerError } from '../../../src/redis/reply';
 
 /** CLUSTER NODES, when one of them owns the slots. */
 const nodes = (owner: string) =>

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../src/domain/log';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { type NodeConnection, NoReply } from '../../../src/redis/connection';
+import type { NodeConnection } from '../../../src/redis/connection';
 import { Connections } from '../../../src/redis/connection-pool';
+import { NoReply } from '../../../src/redis/reply';
 import { FakeSwarm } from '../docker/fake-swarm';
 
 const INFO = 'redis_version:8.0.2\r\nrole:master\r\n';

@@ -95,6 +95,10 @@ export class Workbench {
       if (!(await toast.isVisible())) return false;
     }
     await this.runCommand('Notifications: Clear All Notifications');
+    await this.quickInput.closed();
+    // VS Code returns the focus to a webview 50 ms later, by a message (webviewElement.ts, _doFocus). That would close
+    // a palette that was opened in the meantime.
+    await this.page.waitForTimeout(300);
     await toast.waitFor({ state: 'hidden' });
     return true;
   }
@@ -173,6 +177,10 @@ export class Workbench {
   /** Clears all notifications so that they do not hide the next one. */
   async clearNotifications(): Promise<void> {
     await this.runCommand('Notifications: Clear All Notifications');
+    await this.quickInput.closed();
+    // VS Code returns the focus to a webview 50 ms later, by a message (webviewElement.ts, _doFocus). That would close
+    // a palette that was opened in the meantime.
+    await this.page.waitForTimeout(300);
   }
 
   /** The open modal dialog, by its text or a part of it. */

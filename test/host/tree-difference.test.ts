@@ -37,12 +37,12 @@ describe('what the tree draws again', () => {
     assert.equal(treeDifference(before, before.slice(1)), 'all');
   });
 
-  it('opens a row that got its first rows beneath it, but no new one', () => {
+  it('expands a row that got its first children, also if it was missing before', () => {
     const after = [row('b', 'master', row('a', 'in sync')), row('new', 'master', row('c', 'in sync'))];
     const known = new Map([
       ['a', row('a', 'master', row('b', 'in sync'))],
       ['b', row('b', 'in sync')],
     ]);
-    assert.deepEqual(newParents(known, after), ['b']);
+    assert.deepEqual(newParents(known, after), ['b', 'new']);
   });
 });

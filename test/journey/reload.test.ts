@@ -48,5 +48,16 @@ journey(
     await seeRow(workbench, replica, 'healthy');
     await picture('1-reloaded');
     expect((await rowsOf(workbench, name)).length).toBeGreaterThanOrEqual(4);
+
+    // A replica that becomes master is expanded, and stays selected.
+    const sentinel = nodes.find((node) => node.intended === 'sentinel');
+    if (!sentinel) throw new Error('no sentinel');
+    await rowOf(workbench, replica).click();
+    await ground.run(sentinel, 'SENTINEL', 'FAILOVER', name);
+    await seeRow(workbench, master, `replica of ${replica}`);
+    await expect
+      .poll(() => rowOf(workbench, replica).getAttribute('aria-selected'), { timeout: 10_000 })
+      .toBe('true');
+    await picture('2-promoted');
   },
 );

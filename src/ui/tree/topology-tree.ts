@@ -21,13 +21,19 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   readonly #changes = new EventEmitter<string[] | undefined>();
   readonly onDidChangeTreeData = this.#changes.event;
   readonly #parents = new EventEmitter<readonly string[]>();
-  /** Rows that got their first children and should be expanded. */
+  /** Rows that got their first children. VS Code takes them for new rows, so they are no longer selected. */
   readonly onDidBecomeParents = this.#parents.event;
   readonly #sessions: EngineSessions;
   readonly #parts: Disposable;
   #top: readonly Row[] = [];
   #rows: ReadonlyMap<string, Row> = new Map();
   #parentOf: ReadonlyMap<string, string> = new Map();
+  /**
+   * Ids for VS Code of rows that got their first children. It only expands rows that are new to it, and a request to
+   * expand one (`reveal`) is silently dropped if the tree changes again meanwhile.
+   */
+  readonly #itemIds = new Map<string, string>();
+  #updates = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(sessions: EngineSessions) {
@@ -47,7 +53,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   getTreeItem(id: string): TreeItem {
     const row = this.#rows.get(id);
     // The row has been removed; VS Code was told, but had already asked for it.
-    return row ? treeItem(row) : new TreeItem('');
+    return row ? treeItem(row, this.#itemIds.get(id) ?? id) : new TreeItem('');
   }
 
   getParent(id: string): string | undefined {
@@ -71,10 +77,13 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   #update(): void {
     const [top, rows] = [this.#top, this.#rows];
     this.#setTop(topRows(this.#sessions));
+    const parents = newParents(rows, this.#rows.values());
+    this.#updates++;
+    for (const id of this.#itemIds.keys()) if (!this.#rows.has(id)) this.#itemIds.delete(id);
+    for (const id of parents) this.#itemIds.set(id, `${id}#${this.#updates}`);
     const difference = treeDifference(top, this.#top);
     if (difference === 'all') this.#changes.fire(undefined);
     else if (difference.length > 0) this.#changes.fire([...difference]);
-    const parents = newParents(rows, this.#rows.values());
     if (parents.length > 0) this.#parents.fire(parents);
   }
 
@@ -125,18 +134,19 @@ function differingLooks(before: Row, after: Row): string[] {
 }
 
 /**
- * Rows that had no children and now have some to show, such as a replica that became master. VS Code only expands rows
- * that are new to it.
+ * Rows that now have children to show and had none, such as a replica that became master. That includes rows that were
+ * missing: VS Code skips states that do not last, and may still know them from before.
  */
 export function newParents(before: ReadonlyMap<string, Row>, after: Iterable<Row>): string[] {
   return [...after]
-    .filter((row) => row.view.open && row.children.length > 0 && before.get(row.id)?.children.length === 0)
+    .filter(({ view, children }) => view.open && !view.container && children.length > 0)
+    .filter(({ id }) => !before.get(id)?.children.length)
     .map((row) => row.id);
 }
 
-function treeItem({ id, view, children }: Row): TreeItem {
+function treeItem({ id, view, children }: Row, itemId: string): TreeItem {
   const item = new TreeItem(view.label, collapsibleState(view, children.length));
-  item.id = id;
+  item.id = itemId;
   item.contextValue = view.context;
   item.accessibilityInformation = { label: view.spoken };
   if (view.description !== undefined) item.description = view.description;

@@ -12,8 +12,6 @@ export class TopologyView implements Disposable {
   readonly tree: TopologyTree;
   readonly #view: TreeView<string>;
   readonly #parts: Disposable;
-  /** Rows to expand once the view is visible: revealing a row would open a hidden view. */
-  readonly #toOpen = new Set<string>();
 
   constructor(
     private readonly sessions: EngineSessions,
@@ -28,7 +26,7 @@ export class TopologyView implements Disposable {
     this.#parts = Disposable.from(
       this.#view,
       this.tree,
-      this.tree.onDidBecomeParents((ids) => this.#open(ids)),
+      this.tree.onDidBecomeParents((ids) => this.#keepSelected(ids)),
       this.#view.onDidChangeSelection(({ selection: [row] }) => selectRow(row)),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
@@ -45,18 +43,12 @@ export class TopologyView implements Disposable {
     if (this.#view.visible) await this.#view.reveal(id, { select: true, focus: false, expand: true });
   }
 
-  #open(ids: readonly string[]): void {
-    for (const id of ids) this.#toOpen.add(id);
-    if (!this.#view.visible) return;
-    for (const id of this.#toOpen) {
-      this.#view
-        .reveal(id, { select: false, focus: false, expand: true })
-        .then(undefined, (error: unknown) => {
-          // The row may have been removed meanwhile.
-          this.log.debug(`row ${id}: ${errorMessage(error)}`);
-        });
-    }
-    this.#toOpen.clear();
+  /** Selects the selected row again if it is one of those that VS Code is about to replace. */
+  #keepSelected(replaced: readonly string[]): void {
+    const [id, ...others] = this.#view.selection;
+    if (id === undefined || others.length > 0 || !replaced.includes(id)) return;
+    // The row may have been removed meanwhile.
+    this.reveal(id).catch((error: unknown) => this.log.debug(`row ${id}: ${errorMessage(error)}`));
   }
 
   dispose(): void {
@@ -64,7 +56,6 @@ export class TopologyView implements Disposable {
   }
 
   #look(visible: boolean): void {
-    if (visible) this.#open([]);
     for (const { monitor } of this.sessions.all) {
       if (visible) this.#lookAt(monitor);
       else monitor.attention('tree', undefined);

@@ -116,10 +116,12 @@ async function notRunning(
 
 /** Stops a container in such a way that its servers start again in the roles that they have now. */
 const stopInRole =
-  (monitor: EngineMonitor, nodeIds: readonly string[]): Act =>
+  (monitor: EngineMonitor, nodeIds: readonly string[], operation: OperationContext): Act =>
   async (engine, containerId, signal) => {
     for (const { id, container } of nodesOf(monitor, nodeIds))
       if (container.id === containerId) await saveRoleBeforeStop(monitor, id);
+    // Again, because a silent server can delay the save by seconds.
+    await operation.proveLock?.();
     throwIfCancelled(signal);
     await stopServer(engine, containerId, signal);
   };
@@ -135,7 +137,7 @@ export function stopNodes(
     nodeIds,
     operation,
     (name) => text('Stopping {0}, which may save its data first', name),
-    stopInRole(monitor, nodeIds),
+    stopInRole(monitor, nodeIds, operation),
   );
 }
 
@@ -180,7 +182,7 @@ export async function restartNodes(
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
     const handedOver = await handOverBeforeRestart(monitor, id, operation);
-    await each(monitor, [id], operation, step, stopInRole(monitor, [id]));
+    await each(monitor, [id], operation, step, stopInRole(monitor, [id], operation));
     // Not cancellable: the node would stay stopped.
     const started = await startNodes(monitor, [id], { ...operation, signal: NEVER });
     remarks.push(...(handedOver ? [{ node: id, what: handedOver }] : []), ...started);

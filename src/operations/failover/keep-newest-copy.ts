@@ -145,10 +145,10 @@ export async function lossByStopping(
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
 
 /**
- * Runs before a server is stopped. If it would start in a different role, its configuration is saved: an interrupted
- * failover may not have got that far, and neither does a REPLICAOF that was typed by hand. Only for replication
- * topologies created here, since sentinels and cluster nodes save roles by themselves. A server that does not respond
- * must still be stoppable, so that is only logged; {@link secondMaster} warns when it is started.
+ * Runs before a server is stopped. If it would start in a different role, its configuration is saved. An interrupted
+ * failover can leave a role unsaved, as can a REPLICAOF typed by hand. This applies only to replication topologies
+ * created here, since sentinels and cluster nodes save roles by themselves. A server that does not respond must still
+ * be stoppable, so a failure to save is only logged; {@link secondMaster} warns when the server is started.
  * @throws Failure when the engine does not respond
  */
 export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string): Promise<void> {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { Cancelled } from '../../../src/domain/failure';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
@@ -147,3 +148,25 @@ onServers('redis:8.0', (image) => {
     },
   );
 });
+
+test.each(['the lock is lost', 'the user cancels'])(
+  'a node is not stopped if %s while its role is saved',
+  async (what) => {
+    const t = await create('replication', 'redis:8.0');
+    const master = headOf(t);
+    const cancelled = new AbortController();
+    let isTooLate = false;
+    const stopping = stopNodes(bed.monitor, [master.id], {
+      signal: cancelled.signal,
+      step() {
+        isTooLate = true;
+        if (what === 'the user cancels') cancelled.abort();
+      },
+      async proveLock() {
+        if (isTooLate && what === 'the lock is lost') throw new Error(what);
+      },
+    });
+    await expect(stopping).rejects.toThrow(what === 'the lock is lost' ? what : Cancelled);
+    expect(await bed.run(master, 'PING')).toBe('PONG');
+  },
+);

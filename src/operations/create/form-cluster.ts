@@ -13,7 +13,7 @@ import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { type NodeHandle, readClusterView } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
-import { linkUp, waitForServer } from './configure-replication';
+import { linkUp, ServerEnded, waitForServer } from './configure-replication';
 import { SERVER_GID, SERVER_UID } from './inspect-image';
 
 /**
@@ -203,12 +203,12 @@ const REMEMBERED = 1024;
 
 /**
  * Adds the likely cause to a failure to form a large cluster. Every node talks to every other one, so from 33 nodes on,
- * the neighbor cache of the engine's machine overflows constantly and servers hang. With gc_thresh1 to 3 raised to
+ * the neighbor cache of the engine's machine overflows constantly and servers hang (they do not exit). With gc_thresh1 to 3 raised to
  * 20000, 40000 and 60000, 100 nodes on two cores took about 70 s.
  */
 export function withNeighbourAdvice(error: unknown, nodes: number): unknown {
   const needed = nodes * (nodes - 1);
-  if (!(error instanceof Failure) || needed <= REMEMBERED) return error;
+  if (!(error instanceof Failure) || error instanceof ServerEnded || needed <= REMEMBERED) return error;
   const next = text(
     'Use fewer nodes. If the engine runs on Linux, you can also raise its neighbor limit: sysctl -w net.ipv4.neigh.default.gc_thresh3={0}',
     4 * needed,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../src/domain/failure';
 import { render, text } from '../../../src/domain/text';
+import { ServerEnded } from '../../../src/operations/create/configure-replication';
 import { withNeighbourAdvice } from '../../../src/operations/create/form-cluster';
 
 const failed = new Failure(text('It failed'), { why: 'no reply', remedies: ['showLog'] });
@@ -16,4 +17,9 @@ test('a smaller one, and what is no failure, stay as they are', () => {
   expect(withNeighbourAdvice(failed, 32)).toBe(failed);
   const defect = new TypeError('x');
   expect(withNeighbourAdvice(defect, 100)).toBe(defect);
+});
+
+test('a server that exited is not blamed on the neighbor limit', () => {
+  const exited = new ServerEnded(text('It failed'), { why: 'Address already in use' });
+  expect(withNeighbourAdvice(exited, 100)).toBe(exited);
 });

@@ -101,7 +101,8 @@ export async function repairFinding(
     await runRepair(means, topology.id, plan, own);
     await checkFindingResolved(means, topology.id, finding, own);
   });
-  await app.monitor.refresh();
+  await app.monitor.relist();
+  await app.monitor.askAll(topology.id);
   return done;
 }
 

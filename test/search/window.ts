@@ -44,8 +44,8 @@ let cancel = new AbortController();
 
 async function operate({ operation, topologyId, seed }: Extract<Order, { kind: 'operate' }>): Promise<void> {
   cancel = new AbortController();
-  await monitor.refresh();
-  const topology = monitor.store.get(topologyId);
+  await monitor.relist();
+  const topology = await monitor.askAll(topologyId);
   if (!topology) throw new Error('there is no such topology');
   const window = {
     app,

@@ -70,7 +70,7 @@ export class Bed {
       options.operation ?? work(),
     );
     this.#made.add(id);
-    await this.monitor.refresh();
+    await lookAt(this.monitor, id);
     return this.get(id);
   }
 
@@ -136,6 +136,15 @@ export class Bed {
     for (const id of this.#made) await removeByLabel(engine, id);
     this.monitor.dispose();
   }
+}
+
+/**
+ * Lists the engine and queries the nodes of one topology. A refresh would also connect to the nodes of all the tests
+ * that run beside this one, which on the built-in engine takes a tunnel for each.
+ */
+export async function lookAt(monitor: EngineMonitor, id: string): Promise<TopologySnapshot | undefined> {
+  await monitor.relist();
+  return monitor.askAll(id);
 }
 
 /** An operation context that records its steps and can be canceled at any of them. */

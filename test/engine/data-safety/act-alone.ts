@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { applicationOn } from '../../../src/app/application';
 import { errorMessage, Failure } from '../../../src/domain/failure';
-import { Bed, work } from '../create/bed';
+import { Bed, lookAt, work } from '../create/bed';
 import { ACTS } from './acts';
 
 /**
@@ -11,8 +11,7 @@ import { ACTS } from './acts';
 async function main(): Promise<void> {
   const [, , act = '', id = '', befalls, step = '', afterMs, forSeconds] = process.argv;
   const app = applicationOn(new Bed().monitor, 'a window that is harmed', '1.0.0');
-  await app.monitor.refresh();
-  const topology = await app.monitor.askAll(id);
+  const topology = await lookAt(app.monitor, id);
   if (!topology) throw new Error('no topology');
   let isHarmed = false;
   const harm = () => {

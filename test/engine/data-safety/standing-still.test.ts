@@ -16,7 +16,7 @@ import { deleteBackupsOf, putBack } from '../../search/backups';
 import { recover } from '../../search/recover';
 import { Writers } from '../../search/writers';
 import type { Server } from '../core';
-import { Bed, node, work } from '../create/bed';
+import { Bed, lookAt, node, work } from '../create/bed';
 import { EngineRelay } from '../create/engine-relay';
 import { harm, master, UNHARMED } from '../migration/ground';
 import { Mender } from '../repair/mend';
@@ -161,8 +161,7 @@ test.concurrent.for(ROWS)(
     const usual = new Set(await mender.rules(id));
     const writers = new Writers(bed.monitor, id, 2);
     try {
-      await app.monitor.refresh();
-      const t = await app.monitor.askAll(id);
+      const t = await lookAt(app.monitor, id);
       if (!t) throw new Error('no topology');
       if (shape === 'cluster') await fill(bed.monitor, t, KEYS);
       writers.goOn();

@@ -8,7 +8,7 @@ import { Diagnostics } from '../../../src/monitor/diagnostics';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
-import { work } from '../create/bed';
+import { lookAt, work } from '../create/bed';
 
 /** Finds and repairs problems like a user who always agrees. */
 export class Mender {
@@ -22,7 +22,7 @@ export class Mender {
 
   /** All current findings, however recent the problems are. */
   async wrong(topologyId: string): Promise<readonly Finding[]> {
-    await this.monitor.refresh();
+    await lookAt(this.monitor, topologyId);
     await this.diagnostics.examine(topologyId);
     const seen = this.diagnostics.examined(topologyId);
     if (!seen) throw new Error('no such topology');

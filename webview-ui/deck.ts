@@ -14,7 +14,7 @@ import { type Child, el, type VNode } from './elements';
 import { type IconName, icon } from './icons';
 import { clock, localize, number, t } from './l10n';
 import { migrationDeck } from './migration/progress';
-import { sparkline, total } from './pulse';
+import { totalSparkline } from './pulse';
 import { findingsButton } from './rail/findings';
 import type { Scene } from './scene';
 
@@ -224,12 +224,7 @@ function figures(scene: Scene): VNode {
     'dl',
     { key: 'figures', class: 'cells' },
     masters.length > 0 &&
-      cell(
-        t('Commands'),
-        t('{0}/s', number(sum(masters, (s) => s.opsPerSecond))),
-        '',
-        sparkline(total(scene), 'var(--fg)'),
-      ),
+      cell(t('Commands'), t('{0}/s', number(sum(masters, (s) => s.opsPerSecond))), '', totalSparkline(scene)),
     lags.length > 0 && cell(t('Lag'), formatBytes(Math.max(...lags))),
     masters.length > 0 && cell(t('Keys'), number(sum(masters, (s) => s.keys))),
     all.length > 0 && cell(t('Memory'), formatBytes(sum(all, (s) => s.usedMemory))),

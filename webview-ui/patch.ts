@@ -80,8 +80,9 @@ function listen(node: Element, type: string): void {
 }
 
 function setAttributes(node: Element, was: VNode['attributes'], wanted: VNode['attributes']): void {
-  for (const name of Object.keys(was)) if (!(name in wanted)) node.removeAttribute(name);
-  for (const [name, value] of Object.entries(wanted)) {
+  for (const name in was) if (!(name in wanted)) node.removeAttribute(name);
+  for (const name in wanted) {
+    const value = wanted[name];
     if (value === was[name]) continue;
     if (value === undefined || value === false) node.removeAttribute(name);
     else node.setAttribute(name, value === true ? '' : String(value));
@@ -89,6 +90,7 @@ function setAttributes(node: Element, was: VNode['attributes'], wanted: VNode['a
 }
 
 function setCss(node: HTMLElement, was: VNode['css'], wanted: VNode['css']): void {
+  if (was === wanted) return;
   for (const name of Object.keys(was)) if (!(name in wanted)) node.style.removeProperty(name);
   for (const [name, value] of Object.entries(wanted)) {
     if (value !== was[name]) node.style.setProperty(name, value);

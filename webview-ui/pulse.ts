@@ -1,12 +1,10 @@
-import type { NodeSnapshot } from '../src/domain/snapshot';
 import type { TimelineEntry } from '../src/domain/timeline/entry';
-import type { Shard } from '../src/domain/topology';
 import { heading } from './controls';
 import { type Child, el, svg, type VNode } from './elements';
 import type { LagHistory } from './history';
 import { type IconName, icon } from './icons';
 import { clock, localize, number, t } from './l10n';
-import { memo } from './memo';
+import { memo, memoEach } from './memo';
 import { nodesOf, type Scene } from './scene';
 import { OWNERS } from './slots/tints';
 
@@ -21,6 +19,7 @@ const OUTAGE_MS = 30_000;
  * exactly.
  */
 const POINTS = { [USUAL_MS]: 150, [OUTAGE_MS]: 30 } as const;
+type Span = keyof typeof POINTS;
 
 /** Shards beyond this number are drawn as one layer, because nobody could tell them apart. */
 const MOST_LAYERS = 8;
@@ -37,9 +36,7 @@ interface Layer {
 export function pulse(scene: Scene): VNode {
   const { outage, asOf } = scene;
   const span = outage ? OUTAGE_MS : USUAL_MS;
-  const layers = layersOf(scene, span);
-  const stacked = stack(layers);
-  const most = niceMaximum(Math.max(0, ...stacked.flatMap((s) => s.top.filter((n) => !Number.isNaN(n)))));
+  const { most, picture } = chart(layersOf(scene, span));
   const since = outage?.since;
   const gap = since !== undefined && Math.max(0, 1 - (asOf - since) / span);
   return el(
@@ -50,7 +47,7 @@ export function pulse(scene: Scene): VNode {
       'div',
       { key: 'plot', class: 'plot' },
       el('i', { class: 'guide' }),
-      el('div', { class: 'clip', role: 'img', 'aria-label': spoken(stacked, most) }, area(stacked, most)),
+      picture,
       !outage && el('span', { key: 'max', class: 'max n' }, number(most)),
       gap !== false &&
         el(
@@ -69,21 +66,43 @@ export function pulse(scene: Scene): VNode {
   );
 }
 
+const chart = memo((layers: readonly Layer[]) => {
+  const stacked = stack(layers);
+  const most = niceMaximum(Math.max(0, ...stacked.flatMap((s) => s.top.filter((n) => !Number.isNaN(n)))));
+  const label = spoken(stacked, most);
+  return {
+    most,
+    picture: el('div', { class: 'clip', role: 'img', 'aria-label': label }, area(stacked, most)),
+  };
+});
+
+/** The time at which a chart's newest point ends. Charts are drawn again only when it changes. ms */
+function lastPointAt(asOf: number, span: Span = USUAL_MS): number {
+  const step = span / POINTS[span];
+  return Math.floor(asOf / step) * step;
+}
+
 const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 
 /**
  * Commands executed by masters, per shard. Memoized, because the deck draws the same data, and clicks render it again.
  */
-const layersOf = ({ structure, history, asOf }: Scene, span: number): readonly Layer[] =>
-  (span === OUTAGE_MS ? lastSeconds : lastMinutes)(structure.shards, history, asOf, span);
+const layersOf = ({ structure, history, asOf }: Scene, span: Span): readonly Layer[] =>
+  (span === OUTAGE_MS ? lastSeconds : lastMinutes)(
+    JSON.stringify(structure.shards.map((shard) => nodesOf(shard).map(({ id }) => id))),
+    history,
+    lastPointAt(asOf, span),
+    span,
+  );
 
 const lastMinutes = memo(layers);
 const lastSeconds = memo(layers);
 
-function layers(shards: readonly Shard[], history: LagHistory, asOf: number, span: number): readonly Layer[] {
-  const all = shards.map((shard, i) => ({
+/** @param shards each shard's node ids as JSON, which stays the same while the nodes' answers change */
+function layers(shards: string, history: LagHistory, end: number, span: Span): readonly Layer[] {
+  const all = (JSON.parse(shards) as string[][]).map((nodeIds, i) => ({
     tint: OWNERS[i % OWNERS.length] ?? '',
-    values: commandsOf(nodesOf(shard), history, asOf, span),
+    values: commandsOf(nodeIds, history, end, span),
   }));
   const [first] = all;
   if (all.length <= MOST_LAYERS || !first) return all;
@@ -91,21 +110,27 @@ function layers(shards: readonly Shard[], history: LagHistory, asOf: number, spa
   return [{ tint: first.tint, values }];
 }
 
-function commandsOf(nodes: readonly NodeSnapshot[], history: LagHistory, asOf: number, span: number): Series {
-  const points = span === OUTAGE_MS ? POINTS[OUTAGE_MS] : POINTS[USUAL_MS];
+function commandsOf(nodeIds: readonly string[], history: LagHistory, end: number, span: Span): Series {
+  const points = POINTS[span];
   const step = span / points;
-  const from = Math.floor(asOf / step) * step - span;
+  const from = end - span;
   const sums = new Float64Array(points);
   const counts = new Float64Array(points);
-  for (const { id } of nodes) {
+  const asked = new Set<number>();
+  for (const id of nodeIds) {
     history.commands(id)?.visit(from, (at, value) => {
       const point = Math.floor((at - from) / step);
+      asked.add(point);
       if (Number.isNaN(value) || point >= points) return;
       sums[point] = (sums[point] ?? 0) + value;
       counts[point] = (counts[point] ?? 0) + 1;
     });
   }
-  return sums.map((sum, i) => (counts[i] ? sum / (counts[i] ?? 1) : Number.NaN));
+  const means = sums.map((sum, i) => (counts[i] ? sum / (counts[i] ?? 1) : Number.NaN));
+  // Large topologies are asked less than once a second. A point between two rounds is not a gap.
+  return means.map((mean, i) =>
+    asked.has(i) ? mean : ((means[i - 1] ?? mean) + (means[i + 1] ?? mean)) / 2,
+  );
 }
 
 /** The sum of the known values; NaN if there are none. */
@@ -133,10 +158,22 @@ function stack(layers: readonly Layer[]): readonly Stacked[] {
   });
 }
 
-/** All commands of the last minute, for a sparkline. */
-export function total(scene: Scene): readonly number[] {
-  return stack(layersOf(scene, USUAL_MS)).at(-1)?.top.slice(-30) ?? [];
-}
+/** A sparkline of all commands of the last minute. */
+export const totalSparkline = (scene: Scene): Child => sparklineOfAll(layersOf(scene, USUAL_MS));
+
+const sparklineOfAll = memo((layers: readonly Layer[]) =>
+  sparkline(stack(layers).at(-1)?.top.slice(-30) ?? [], 'var(--fg)'),
+);
+
+/** A sparkline of a node's commands of the last minute. */
+export const nodeSparkline = (nodeId: string, { history, asOf }: Scene): Child =>
+  sparklineOfNode(nodeId, nodeId, history, lastPointAt(asOf));
+
+const sparklineOfNode = memoEach((nodeId: string, history: LagHistory, end: number) => {
+  const values: number[] = [];
+  history.of(nodeId, 'opsPerSecond')?.visit(end - 60_000, (_, value) => values.push(value));
+  return sparkline(values);
+});
 
 /**
  * The smallest of 10, 20, 50, 100 … that leaves 10 % headroom. A step is much larger than usual fluctuations, so the
@@ -190,7 +227,7 @@ function area(layers: readonly Stacked[], most: number): VNode {
 }
 
 /** A chart the size of a word, by default in the surrounding color. It begins with the first known value. */
-export function sparkline(all: readonly number[], tint?: string): Child {
+function sparkline(all: readonly number[], tint?: string): Child {
   const values = all.slice(all.findIndex((value) => !Number.isNaN(value)));
   const known = values.filter((value) => !Number.isNaN(value));
   if (known.length < 2) return undefined;

@@ -19,8 +19,8 @@ const PAINTS = 5;
 const UPDATES = { few: 10, many: 60 } as const;
 
 const WATCHED_S = 30;
-/** What moves because the page has just been opened has come to rest. */
-const OPENED_MS = 15_000;
+/** Updates before the measurement, during which what moves in a page that was just opened comes to rest. */
+const OPENED_S = 15;
 
 /** What the page costs: reading and showing very many nodes, a second's update, and half an hour of them. */
 export async function run(say: Say): Promise<BenchResult> {
@@ -28,11 +28,14 @@ export async function run(say: Say): Promise<BenchResult> {
   const pages = await startPages();
   try {
     // First: a browser that has shown a thousand nodes cleans up for minutes.
-    for (const [what, writes, most] of [
-      ['idle', 0, 2],
-      ['with writes', 18_600, 10],
+    for (const [what, writes, bytesIn, most] of [
+      // Without writes, only the PING that a master sends to its replicas every ten seconds advances the offsets.
+      ['idle', 0, (second: number) => (second % 10 === 0 ? 14 : 0), 2],
+      // As under sentinels, whose hello messages are replicated.
+      ['idle, offsets change every second', 0, () => 512, 2],
+      ['with writes', 18_600, () => 18_600, 10],
     ] as const) {
-      const messages = secondsOf(cluster(), WATCHED_S).map((message) =>
+      const messages = secondsOf(cluster(), OPENED_S + WATCHED_S, bytesIn).map((message) =>
         message.kind === 'update' ? { ...message, history: writing(message.history, writes) } : message,
       );
       const share = await withPage(pages, cluster(), ({ page }) => watching(page, messages));
@@ -121,14 +124,17 @@ async function watching(page: Page, messages: readonly ToPage[]): Promise<number
       .filter(({ type }) => type === 'renderer')
       .reduce((sum, { cpuTime }) => sum + cpuTime, 0);
   };
-  await sleep(OPENED_MS);
+  const play = async (some: readonly ToPage[]) => {
+    for (const message of some) {
+      // As JSON, which is how VS Code passes it on. Playwright would rebuild an object value by value, in the page's process.
+      await page.evaluate((json) => window.postMessage(JSON.parse(json), '*'), JSON.stringify(message));
+      await sleep(1000);
+    }
+  };
+  await play(messages.slice(0, OPENED_S));
   const began = performance.now();
   const before = await seconds();
-  for (const message of messages) {
-    // As JSON, which is how VS Code passes it on. Playwright would rebuild an object value by value, in the page's process.
-    await page.evaluate((json) => window.postMessage(JSON.parse(json), '*'), JSON.stringify(message));
-    await sleep(1000);
-  }
+  await play(messages.slice(OPENED_S));
   const share = ((await seconds()) - before) / ((performance.now() - began) / 1000);
   await browser.detach();
   return share * 100;

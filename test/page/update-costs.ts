@@ -6,13 +6,15 @@ import { secondOf } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
 
 /** The node a moment later, with its replication offset advanced. */
-export const later = (n: NodeSnapshot): NodeSnapshot =>
+export const later = (n: NodeSnapshot): NodeSnapshot => advanced(n, 512);
+
+const advanced = (n: NodeSnapshot, bytes: number): NodeSnapshot =>
   n.answer.kind === 'data'
     ? {
         ...n,
         answer: {
           ...n.answer,
-          replication: { ...n.answer.replication, offset: n.answer.replication.offset + 512 },
+          replication: { ...n.answer.replication, offset: n.answer.replication.offset + bytes },
         },
       }
     : n;
@@ -20,11 +22,16 @@ export const later = (n: NodeSnapshot): NodeSnapshot =>
 /**
  * The updates that the extension sends over this many seconds. Every node changes each second; its view of the topology
  * does not.
+ * @param bytesIn how far the replication offsets advance in a given second
  */
-export function secondsOf(first: PageSnapshot, seconds: number): ToPage[] {
+export function secondsOf(
+  first: PageSnapshot,
+  seconds: number,
+  bytesIn = (_second: number) => 512,
+): ToPage[] {
   let before = first;
   return Array.from({ length: seconds }, (_, i) => {
-    const after = { ...before, revision: i + 2, nodes: before.nodes.map(later) };
+    const after = { ...before, revision: i + 2, nodes: before.nodes.map((n) => advanced(n, bytesIn(i))) };
     const update = diff(before, after);
     if (!update) throw new Error('nothing changed');
     before = after;

@@ -11,7 +11,7 @@ import { type IconName, icon } from '../icons';
 import { localize, number, t } from '../l10n';
 import { levelWord } from '../marks';
 import { openPlan } from '../migration/draft';
-import { sparkline } from '../pulse';
+import { nodeSparkline } from '../pulse';
 import type { Scene } from '../scene';
 
 /** Icons that replace the node's dot, so that its state does not depend on color alone. */
@@ -152,7 +152,7 @@ function figures(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[
   }
   const keys = t('{0} keys', number(server.keys));
   const rateWords = t('{0}/s', number(server.opsPerSecond));
-  const spark = sparkline(lastMinute(node, scene));
+  const spark = nodeSparkline(node.id, scene);
   if (!cluster) return [trouble ?? [el('span', {}, keys), el('span', {}, rateWords), spark], [offset]];
   return [
     trouble ?? [el('span', {}, slotWords(node, scene)), el('span', { class: 'wide' }, keys)],
@@ -180,13 +180,6 @@ function slotWords(node: NodeSnapshot, scene: Scene): string {
   return after === undefined || after === now
     ? t('{0} slots', number(now))
     : t('{0} → {1} slots', number(now), number(after));
-}
-
-/** Commands per second over the last minute. */
-function lastMinute({ id }: NodeSnapshot, { history, asOf }: Scene): readonly number[] {
-  const values: number[] = [];
-  history.of(id, 'opsPerSecond')?.visit(asOf - 60_000, (_, value) => values.push(value));
-  return values;
 }
 
 /** Whether a replica receives data from its master, which the line between them shows. */

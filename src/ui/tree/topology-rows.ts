@@ -61,9 +61,9 @@ interface RowView {
 }
 
 /**
- * A row and the rows below it. Its id contains no state, so selection and expansion survive every change; VS Code does
- * not keep the expansion when the window is reloaded. Commands receive the id: for topologies and nodes it is their
- * own.
+ * A row and the rows below it. Its id contains no state, so a change of state keeps the row selected and expanded. (A
+ * row that gets its first children is the exception: the tree gives it a new item, so that it opens.) Commands receive
+ * the id: for topologies and nodes it is their own.
  */
 export interface Row {
   readonly id: string;

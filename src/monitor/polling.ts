@@ -77,11 +77,13 @@ export class Polling {
 
   #round(): void {
     const wanted = new Set(this.#attention.values());
+    let nodes = 0;
     for (const topology of this.#options.store.topologies) {
       if (!wanted.has('all') && !wanted.has(topology.id)) continue;
       for (const node of topology.nodes) void this.#ask(topology, node);
+      nodes += topology.nodes.length;
     }
-    this.#timer = setTimeout(() => this.kick(), this.#options.intervalMs());
+    this.#timer = setTimeout(() => this.kick(), roundMs(this.#options.intervalMs(), nodes));
   }
 
   /** Queries a node unless a query is in progress. Resolves when it has answered. */
@@ -110,6 +112,14 @@ export class Polling {
     if (next.kind === 'unreachable' && node.answer.kind !== 'unreachable') this.#options.onSilence?.(node);
   }
 }
+
+/**
+ * The time between two rounds, ms. An answer costs about 1.2 ms of processor time, so above 60 nodes the interval grows
+ * with their number, which keeps watching within a tenth of a core. It stops growing at 100 nodes, because the charts
+ * need a sample every two seconds.
+ */
+export const roundMs = (intervalMs: number, nodes: number): number =>
+  (intervalMs * Math.min(Math.max(nodes, 60), 100)) / 60;
 
 /**
  * Reuses parts of the previous answer: the time since when a node has been unreachable, and its view of the cluster as

@@ -129,7 +129,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
     return [
       row(`made, ${nodes} nodes`, made, 's', 2 * nodes),
       row(`${SLOTS} empty slots moved, ${nodes} nodes`, moved, 's', 10),
-      row(`extension host, ${nodes} nodes at 1 Hz`, cost.percent, '% of a core', 10),
+      row(`extension host, ${nodes} nodes`, cost.percent, '% of a core', 10),
     ];
   } finally {
     await removeTopology(monitor, id, work);

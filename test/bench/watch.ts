@@ -34,7 +34,7 @@ const SIZES: readonly Size[] = [
 ];
 
 /**
- * What watching costs, at 1 Hz: the share of one core of a process that does only that, and each server's beyond what
+ * What watching costs: the share of one core of a process that does only that, and each server's beyond what
  * it uses unwatched. `WATCH_BENCH_MASTERS` measures that size alone.
  */
 export async function run(say: Say): Promise<BenchResult> {
@@ -63,7 +63,7 @@ async function measure(
   say: Say,
 ): Promise<BenchRow[]> {
   const work = { signal: new AbortController().signal, step() {} };
-  const nodes = `${masters * 2} nodes at 1 Hz`;
+  const nodes = `${masters * 2} nodes`;
   const wish: ClusterSpec = {
     ...(defaultSpec('cluster', `bench-watch-${masters}`, IMAGE) as ClusterSpec),
     masters,

@@ -74,10 +74,13 @@ export function saidOf(
   id: string,
   members: readonly ClusterMember[],
 ): { by: ClusterMember; peer: ClusterPeer }[] {
-  return members.flatMap((by) => {
+  const said = [];
+  // Not flatMap, which allocates an array per member: with 100 nodes, this runs 20,000 times a second.
+  for (const by of members) {
     const peer = by.view.myId === id ? undefined : peersById(by.view).get(id);
-    return peer ? [{ by, peer }] : [];
-  });
+    if (peer) said.push({ by, peer });
+  }
+  return said;
 }
 
 /** The relevant parts of a line of CLUSTER NODES. */

@@ -2,39 +2,51 @@ import type { SlotRange } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, OpenSlot } from '../snapshot';
 import { parseInfo } from './info';
 
+type ClusterNodes = Pick<ClusterView, 'myId' | 'peers' | 'open'>;
+
 /**
  * Parses CLUSTER NODES: `id ip:port@bus[,hostname[,aux=…]] flags master ping pong epoch link slot…`
  * (redis.io/commands/cluster-nodes). Open slots appear as `[slot->-id]` and `[slot-<-id]`, only in the node's own line.
- * Lines that differ only in their ping and pong times give the same object.
+ * Replies, and lines, that differ only in their ping and pong times give the same object.
  */
-export function parseClusterNodes(reply: string): { myId: string; peers: ClusterPeer[]; open: OpenSlot[] } {
+export const parseClusterNodes = (reply: string): ClusterNodes => nodesOf(reply.replace(TIMES, ''));
+
+/** The fifth and sixth fields of a line: the times of the last ping and pong. */
+const TIMES = / \d+ \d+(?= \d+ (?:dis)?connected)/g;
+
+/** Caches what a parser returns for up to `most` texts. The cache is cleared when it is full. */
+function cached<T>(most: number, parse: (text: string) => T): (text: string) => T {
+  const results = new Map<string, T>();
+  return (text) => {
+    const known = results.get(text);
+    if (known) return known;
+    if (results.size >= most) results.clear();
+    const result = parse(text);
+    results.set(text, result);
+    return result;
+  };
+}
+
+/** Cached because a node of a quiet cluster gives the same reply every second. */
+const nodesOf = cached(256, (reply): ClusterNodes => {
   const peers: ClusterPeer[] = [];
   const open: OpenSlot[] = [];
   let myId = '';
   for (const line of reply.split('\n')) {
-    const peer = peerOf(line);
+    const peer = peerOf(line.trimEnd());
     if (!peer) continue;
     if (peer.flags.includes('myself')) myId = peer.id;
     if (line.includes('[')) open.push(...openSlots(line));
     peers.push(peer);
   }
   return { myId, peers, open };
-}
+});
 
-/** Parsed lines by their text. Every second, 100 nodes each report the same 100 lines. */
-const readBefore = new Map<string, ClusterPeer>();
-
-/** Maximum number of cached lines; the cache is cleared when it is full. */
-const REMEMBERED = 4096;
-
-function peerOf(line: string): ClusterPeer | undefined {
-  const text = withoutTimes(line.trimEnd());
-  if (text === undefined) return undefined;
-  const before = readBefore.get(text);
-  if (before) return before;
-  const [id, address, flagText, master, epoch, link, ...slots] = text.split(' ');
-  if (!id || !address || !flagText || link === undefined) return undefined;
-  const peer: ClusterPeer = {
+/** Cached because when one line changes, 100 nodes each report the other 99 again. */
+const peerOf = cached(4096, (line): ClusterPeer | undefined => {
+  const [id, address, flagText, master, epoch, link, ...slots] = line.split(' ');
+  if (!id || !address || !flagText || !link?.endsWith('connected')) return undefined;
+  return {
     id,
     ...parseAddress(address),
     flags: flagText.split(','),
@@ -43,27 +55,7 @@ function peerOf(line: string): ClusterPeer | undefined {
     linkConnected: link === 'connected',
     slots: slots.filter((s) => /^\d+(-\d+)?$/.test(s)).map(slotRange),
   };
-  if (readBefore.size >= REMEMBERED) readBefore.clear();
-  readBefore.set(text, peer);
-  return peer;
-}
-
-/** A line without its fifth and sixth fields, the times of the last ping and pong. */
-function withoutTimes(line: string): string | undefined {
-  const from = spaceAfter(line, -1, 4);
-  const to = spaceAfter(line, from, 2);
-  return from < 0 || to < 0 ? undefined : line.slice(0, from) + line.slice(to);
-}
-
-/** The position of the `count`th space after a position; -1 if there are fewer. */
-function spaceAfter(line: string, place: number, count: number): number {
-  let at = place;
-  for (let i = 0; i < count; i++) {
-    at = line.indexOf(' ', at + 1);
-    if (at < 0) return -1;
-  }
-  return at;
-}
+});
 
 function slotRange(told: string): SlotRange {
   const [first = 0, last = first] = told.split('-').map(Number);

@@ -24,7 +24,7 @@ export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
   const valkey = info.get('valkey_version');
   let keys = 0;
   for (const [field, value] of info) {
-    if (/^db\d+$/.test(field)) keys += Number(/keys=(\d+)/.exec(value)?.[1] ?? 0);
+    if (field.startsWith('db')) keys += Number(/keys=(\d+)/.exec(value)?.[1] ?? 0);
   }
   return {
     product: valkey ? 'valkey' : 'redis',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { following } from '../../../src/monitor/polling';
+import { following, roundMs } from '../../../src/monitor/polling';
 import { cluster } from '../../page/snapshots/cluster';
 
 const data = () => {
@@ -28,4 +28,11 @@ test('a node that still does not answer has not done so since it began', () => {
   const silent = (since: number) => ({ kind: 'unreachable', since, cause: 'x', reason: 'timeout' }) as const;
   expect(following(silent(9), silent(3))).toEqual(silent(3));
   expect(following(silent(9), data())).toEqual(silent(9));
+});
+
+test('rounds take longer above 60 nodes, but usually less than the two seconds of a point in the charts', () => {
+  expect([0, 6, 60, 90, 100, 1000].map((nodes) => Math.round(roundMs(1000, nodes)))).toEqual([
+    1000, 1000, 1000, 1500, 1667, 1667,
+  ]);
+  expect(roundMs(250, 6)).toBe(250);
 });

@@ -12,6 +12,11 @@ import { activated } from './extension';
 
 const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
 
+/** As the editor's terminal does when a program that started before its size was set asks where the cursor is. */
+function reportCursor(terminal: NodeTerminal, data: string): void {
+  if (data.includes('\x1b[6n')) terminal.handleInput('\x1b[1;120R');
+}
+
 describe('redis-cli in a terminal', function () {
   this.timeout(60_000);
   let api: TestApi;
@@ -36,8 +41,7 @@ describe('redis-cli in a terminal', function () {
     let code: number | undefined | 'open' = 'open';
     terminal.onDidWrite((data) => {
       shown += data;
-      // As the editor's terminal does when a program that started before its size was set asks where the cursor is.
-      if (data.includes('\x1b[6n')) terminal.handleInput('\x1b[1;120R');
+      reportCursor(terminal, data);
     });
     terminal.onDidClose((with_) => {
       code = with_;
@@ -67,6 +71,7 @@ describe('redis-cli in a terminal', function () {
     let shown = '';
     terminal.onDidWrite((data) => {
       shown += data;
+      reportCursor(terminal, data);
     });
     terminal.open({ columns: 120, rows: 30 });
     // Too early: it would be taken for the password.

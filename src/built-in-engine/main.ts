@@ -33,6 +33,8 @@ async function main(folder: string): Promise<void> {
   demandPrograms();
   process.umask(0o022);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
+  // Clears a setgid bit inherited from the parent folder, which would spread to every folder in every container.
+  chmodSync(folder, 0o700);
   process.chdir(folder);
   claim(folder);
   const socket = join(folder, 'engine.sock');

@@ -24,17 +24,33 @@ export interface Program {
 function inRoot({ root, folder, user: { uid, gid }, command }: Program): string[] {
   if (!isRoot) {
     const shown = ['-b', '/dev', '-b', '/proc', '-w', folder, '-i', `${SERVER}:${SERVER}`];
-    return [programPath('proot', 'proot'), '-r', root, ...shown, ...command];
+    const proot = [programPath('proot', 'proot'), '-r', root, ...shown, ...command];
+    return [programPath('perl', 'perl'), '-e', WITHOUT_FACCESSAT2, '--', ...proot];
   }
   const changeRoot = [`--root=${root}`, `--wd=${folder}`, `--setgid=${gid}`, `--setuid=${uid}`, '--'];
   const unshare = [programPath('unshare', 'util-linux'), ...changeRoot];
   return [programPath('setpriv', 'util-linux'), '--no-new-privs', ...unshare, ...command];
 }
 
+/** The number of prctl(2) on x86-64, and on ARM64. */
+const PRCTL = process.arch === 'x64' ? 157 : 167;
+
+/**
+ * Runs a command for which faccessat2(2) does not exist, so that the C library falls back on older calls. The proot of
+ * Debian and Ubuntu (5.1) lets that call look at the host's files: `test -x` then fails in the container, and the entry
+ * point of redis:8 loads no modules. Node cannot install a seccomp(2) filter, but Perl can, and is always installed there.
+ */
+const WITHOUT_FACCESSAT2 = `
+my ($load, $if_equal, $return, $faccessat2, $enosys, $allow) = (0x20, 0x15, 0x06, 439, 0x50026, 0x7fff0000);
+my $filter = pack '(SCCL)*', $load, 0, 0, 0, $if_equal, 0, 1, $faccessat2, $return, 0, 0, $enosys, $return, 0, 0, $allow;
+my ($no_new_privs, $seccomp, $program) = (38, 22, pack 'S x![P] P', 4, $filter);
+syscall(${PRCTL}, $no_new_privs, 1, 0, 0, 0) == 0 && syscall(${PRCTL}, $seccomp, 2, $program) == 0 or warn "seccomp: $!\\n";
+exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\\n";`;
+
 /** Checks that the programs this engine needs are installed. @throws Refusal that says what to install */
 export function demandPrograms(): void {
   if (isRoot) for (const name of ['unshare', 'setpriv']) programPath(name, 'util-linux');
-  else programPath('proot', 'proot');
+  else for (const name of ['proot', 'perl']) programPath(name, name);
 }
 
 function begin(program: Program, command: readonly string[], stdio: StdioOptions): ChildProcess {

@@ -9,6 +9,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -52,6 +53,8 @@ describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
   let lab: Lab;
 
   beforeAll(async () => {
+    // As in a home folder that is shared with a group.
+    chmodSync(folder, 0o2700);
     if (user !== 'root') {
       if (!findProgram('proot')) await installPackages(['proot'], () => {});
       chownSync(folder, NOBODY, NOBODY);
@@ -114,6 +117,10 @@ describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
     }
   });
 
+  test('no folder inherits the setgid bit', () => {
+    expect(statSync(join(folder, 'containers')).mode & 0o2000).toBe(0);
+  });
+
   test('a server of an image runs, and is reached at its published port', { tags: ['all'] }, async () => {
     await ensureImages([IMAGE], () => {});
     const port = await freePort();
@@ -122,6 +129,9 @@ describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
     await startContainer(lab.engine, id);
     const ping = ['redis-cli', '-p', String(port), 'PING'];
     await expect.poll(async () => (await exec(lab.engine, id, ping)).stdout).toBe('PONG\n');
+    // As the entry point of redis:8 does for each module.
+    const check = ['bash', '-c', '[[ -x /usr/local/bin/docker-entrypoint.sh ]] && echo found'];
+    expect((await exec(lab.engine, id, check)).stdout).toBe('found\n');
     const client = connect(port, '127.0.0.1', () => client.end('PING\r\n'));
     expect(String(await once(client, 'data'))).toBe('+PONG\r\n');
     await stopContainer(lab.engine, id);

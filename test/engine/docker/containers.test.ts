@@ -25,6 +25,7 @@ import { isHostPortFree, takenPorts } from '../../../src/docker/ports';
 import { startServer, stopServer } from '../../../src/docker/start-server';
 import { createVolume, listTopologyVolumes, removeVolume } from '../../../src/docker/volumes';
 import { Cancelled, Failure } from '../../../src/domain/failure';
+import { isBuiltIn } from '../../lab/built-in-engine';
 import { DOCKER } from '../core';
 import { IMAGE, type Lab, openLab } from './lab';
 
@@ -134,7 +135,9 @@ test('files go into a container that never ran, also into its volume, and come b
     volume: { name: lab.name('volume'), target: '/data' },
     user: '999:999',
   });
-  const secret = { path: 'redis.conf', content: 'requirepass x\n', mode: 0o600, uid: 999, gid: 1000 };
+  // Without root, the built-in engine shows every file as the servers' own.
+  const gid = isBuiltIn() && process.getuid?.() !== 0 ? 999 : 1000;
+  const secret = { path: 'redis.conf', content: 'requirepass x\n', mode: 0o600, uid: 999, gid };
   const folders = [{ path: 'lab', mode: 0o700, uid: 999, gid: 999 }];
   await putFiles(engine, id, '/data', [secret]);
   await putFiles(
@@ -157,9 +160,9 @@ test('files go into a container that never ran, also into its volume, and come b
     'stat -c "%n %a %u %g" /data/redis.conf /etc/lab /etc/lab/nodes.conf',
   ]);
   expect(said.stdout.trim().split('\n')).toEqual([
-    '/data/redis.conf 600 999 1000',
+    `/data/redis.conf 600 999 ${gid}`,
     '/etc/lab 700 999 999',
-    '/etc/lab/nodes.conf 600 999 1000',
+    `/etc/lab/nodes.conf 600 999 ${gid}`,
   ]);
   await removeContainer(engine, id);
   expect((await listTopologyVolumes(engine)).map(({ name }) => name)).toContain(lab.name('volume'));

@@ -79,8 +79,10 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
       if (r.link === 'up')
         return health('ok', isSilent(masterOf(node, snapshot)) ? text('responding') : text('in sync'));
       const since = r.linkDownSeconds;
-      return since === undefined || since <= 0
-        ? health('warning', text('not connected to its master yet'))
+      // Servers report -1 if there never was a link.
+      if (since === undefined || since < 0) return health('warning', text('not connected to its master yet'));
+      return since === 0
+        ? health('warning', text('disconnected from its master'))
         : health('warning', text('disconnected from its master for {0}', formatDuration(since * 1000)));
     }
   }

@@ -114,7 +114,10 @@ function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
   const stages: readonly (readonly [Text, Text?])[] = [
     [
       text('agree that it is down'),
-      text('{0} of {1} agree, {2} needed', down.length, said.length, about.quorum),
+      // Sentinels that have switched to the new master no longer report the old one.
+      leader && down.length < about.quorum
+        ? undefined
+        : text('{0} of {1} agree, {2} needed', down.length, said.length, about.quorum),
     ],
     [text('elect a leader'), leader && text('{0} leads', leader.name)],
     [text('choose a replica')],

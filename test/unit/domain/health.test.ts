@@ -176,3 +176,14 @@ describe('cluster', () => {
     );
   });
 });
+
+test.each([
+  [-1, 'not connected to its master yet'],
+  [0, 'disconnected from its master'],
+  [12, 'disconnected from its master for 12 s'],
+])('a link that has been down for %d seconds: %s', (linkDownSeconds, sentence) => {
+  const answer = replica(0, 'down');
+  if (answer.kind !== 'data' || answer.replication.role !== 'replica') throw new Error('not a replica');
+  const node = observed(1, { ...answer, replication: { ...answer.replication, linkDownSeconds } });
+  expect(render(nodeHealth(node, topology('replication', [node])).sentence)).toBe(sentence);
+});

@@ -17,7 +17,7 @@ import {
 import type { Application } from './application';
 import { runOperation } from './run-operation';
 
-export { lossByStopping } from '../operations/failover/keep-newest-copy';
+export { lossByRestarting, lossByStopping } from '../operations/failover/keep-newest-copy';
 export { deletedByStopping } from '../operations/lifecycle';
 
 export interface ChosenNode {

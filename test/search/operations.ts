@@ -4,7 +4,12 @@ import { createBackup, restoreBackup } from '../../src/app/backup';
 import { planPossibleDrill, runDrill } from '../../src/app/drill';
 import { failOver, promoteReplica } from '../../src/app/failover';
 import { moveSlots } from '../../src/app/migration';
-import { actOnNodes, lossByStopping, type NodeActionName } from '../../src/app/node-actions';
+import {
+  actOnNodes,
+  lossByRestarting,
+  lossByStopping,
+  type NodeActionName,
+} from '../../src/app/node-actions';
 import { addNodes, planAddition, removeNode } from '../../src/app/scaling';
 import { listBackups } from '../../src/docker/volumes';
 import { possibleFaults } from '../../src/domain/drill/plan-drill';
@@ -102,6 +107,9 @@ export const OPERATIONS: Readonly<
 
   async restart(window, topology) {
     const nodes = someNodes(window, topology);
+    // Users are asked before they lose the only copy of their data. Here the answer is no.
+    const [loss] = await lossByRestarting(window.app.monitor, nodes);
+    if (loss) throw new Failure(loss);
     window.takes(nodes);
     return act(window, 'restart', topology, nodes);
   },

@@ -142,6 +142,28 @@ export async function lossByStopping(
   return [...(holders.length > 0 ? [lost] : []), ...(silent.length > 0 ? [doubtful] : [])];
 }
 
+/**
+ * What would be lost if these nodes were restarted: the memory of servers that have neither persistence nor replicas.
+ * Other nodes fail over first or are not restarted ({@link handOverBeforeRestart}).
+ * @returns one sentence for each kind of loss
+ * @throws Failure, Cancelled
+ */
+export async function lossByRestarting(
+  monitor: EngineMonitor,
+  nodes: readonly NodeSnapshot[],
+): Promise<Text[]> {
+  const ids = new Set(nodes.map(({ id }) => id));
+  const alone: NodeSnapshot[] = [];
+  for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.has(id)))) {
+    const topology = await monitor.askAll(id);
+    if (topology)
+      alone.push(
+        ...topology.nodes.filter((node) => ids.has(node.id) && others({ node, topology }).length === 0),
+      );
+  }
+  return lossByStopping(monitor, alone);
+}
+
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
 
 /**
@@ -282,7 +304,7 @@ const others = (found: Found): NodeSnapshot[] => familyOf(found).filter(({ id })
 
 /**
  * Whether a node has keys in memory that no other node of its shard has, or may have them, because it does not respond.
- * A server without replicas is a cache if it keeps nothing on disk; losing its data on restart is expected.
+ * A server without replicas may be a cache, so it can be restarted once the user has agreed ({@link lossByRestarting}).
  */
 export const mayHaveTheOnlyCopy = (found: Found): boolean =>
   (hasKeys(found.node) || isSilent(found.node)) && others(found).length > 0 && !others(found).some(hasKeys);

@@ -1,5 +1,5 @@
 import { window } from 'vscode';
-import { type ChosenNode, deletedByStopping, lossByStopping } from '../../app/node-actions';
+import { type ChosenNode, deletedByStopping, lossByRestarting, lossByStopping } from '../../app/node-actions';
 import { type FailoverStep, stepLines } from '../../domain/failover/failover-plan';
 import { Cancelled } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
@@ -33,6 +33,14 @@ export async function confirmStop(monitor: EngineMonitor, chosen: readonly Chose
   const stopsAll = (container: string, servers: string) =>
     text('Stopping {0} stops all servers in it: {1}', container, servers);
   await confirmSharedContainers(monitor, chosen, stopsAll, losses);
+}
+
+/** Does the same before nodes are restarted. @throws Cancelled */
+export async function confirmRestart(monitor: EngineMonitor, chosen: readonly ChosenNode[]): Promise<void> {
+  const nodes = chosen.map(({ node }) => node);
+  const restartsAll = (container: string, servers: string) =>
+    text('Restarting {0} restarts all servers in it: {1}', container, servers);
+  await confirmSharedContainers(monitor, chosen, restartsAll, await lossByRestarting(monitor, nodes));
 }
 
 /** Does the same before nodes are killed. That their memory is lost is what the user wants. @throws Cancelled */

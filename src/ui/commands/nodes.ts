@@ -9,7 +9,7 @@ import type { Command } from '../command-context';
 import { localize, t } from '../localize';
 import { NodeTerminal } from '../redis-cli-terminal';
 import { settings } from '../settings';
-import { confirmKill, confirmSharedContainers, confirmStop } from './confirm';
+import { confirmKill, confirmRestart, confirmSharedContainers, confirmStop } from './confirm';
 import { pickDiscoveredNodes, pickNodes } from './pick';
 import { withViewProgress } from './progress';
 
@@ -37,28 +37,14 @@ export function showRemarks(remarks: readonly { readonly what: Text }[]): void {
   for (const { what } of remarks) void window.showWarningMessage(localize(what));
 }
 
-/** @param toAll describes the effect on all servers of a container that holds several */
-const confirmShared =
-  (toAll: (container: string, servers: string) => Text) =>
-  (monitor: EngineMonitor, chosen: readonly ChosenNode[]) =>
-    confirmSharedContainers(monitor, chosen, toAll);
-
 export const startCommand = nodeCommand('start', text('Select a node to start'));
 
 export const stopCommand = nodeCommand('stop', text('Select a node to stop'), confirmStop);
 
-export const restartCommand = nodeCommand(
-  'restart',
-  text('Select a node to restart'),
-  confirmShared((container, servers) =>
-    text('Restarting {0} restarts all servers in it: {1}', container, servers),
-  ),
-);
+export const restartCommand = nodeCommand('restart', text('Select a node to restart'), confirmRestart);
 
-export const pauseCommand = nodeCommand(
-  'pause',
-  text('Select a node to pause'),
-  confirmShared((container, servers) =>
+export const pauseCommand = nodeCommand('pause', text('Select a node to pause'), (monitor, chosen) =>
+  confirmSharedContainers(monitor, chosen, (container, servers) =>
     text('Pausing {0} pauses all servers in it: {1}', container, servers),
   ),
 );

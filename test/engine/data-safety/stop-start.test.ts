@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
-import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
-import { lossByStopping } from '../../../src/operations/failover/keep-newest-copy';
+import { lossByRestarting, lossByStopping } from '../../../src/operations/failover/keep-newest-copy';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { onServers } from '../core';
 import { work } from '../create/bed';
@@ -170,3 +170,19 @@ test.each(['the lock is lost', 'the user cancels'])(
     expect(await bed.run(master, 'PING')).toBe('PONG');
   },
 );
+
+test('a user who restarts a master without persistence or replicas is told what is lost', async () => {
+  const loss = async (t: TopologySnapshot) =>
+    (await lossByRestarting(bed.monitor, t.nodes)).map((said) => render(said));
+  const replicated = await create('replication', 'redis:8.0', { persistence: 'none' });
+  await put(headOf(replicated), 100);
+  expect(await loss(replicated)).toEqual([]);
+
+  const bare = await create('cluster', 'redis:8.0', { persistence: 'none', replicasPerMaster: 0 });
+  const master = headOf(bare);
+  expect(await loss(bare)).toEqual([]);
+  await fillSlot(bed, master, firstSlots(master, 1)[0] ?? 0, 100);
+  expect(await loss(bare)).toEqual([`Data that is only in memory will be lost: ${master.name} (keys: 100)`]);
+  await bed.run(master, 'CONFIG', 'SET', 'save', '900 1');
+  expect(await loss(bare)).toEqual([]);
+});

@@ -12,8 +12,8 @@ const PROVEN_MS = 5000;
 const AGAIN_MS = 1000;
 
 /**
- * How many searches run at once. Each starts a program in a container; a hundred at once kept the engines so busy that
- * not one server replied in time.
+ * How many searches run at once. Each starts a program in a container, and a hundred at once would compete for the
+ * engine while their time limits run.
  */
 const SEARCHES_AT_ONCE = 12;
 

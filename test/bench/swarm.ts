@@ -1,12 +1,14 @@
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { homedir, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../src/docker/endpoint';
 import { silentLog } from '../../src/domain/log';
 import type { OperationContext } from '../../src/domain/operation-context';
+import type { TopologySnapshot } from '../../src/domain/snapshot';
 import { type ClusterSpec, defaultSpec } from '../../src/domain/spec';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts, createTopology } from '../../src/operations/create/create-topology';
@@ -111,9 +113,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
   const { id } = await createTopology(monitor, spec, {}, work);
   const made = (performance.now() - began) / 1000;
   try {
-    await monitor.refresh();
-    const topology = monitor.store.get(id);
-    if (!topology) throw new Error('the topology is gone');
+    const topology = await allAnswering(monitor, id, say);
     const [from, to] = [master(topology, 0), master(topology, 1)];
     const start = performance.now();
     const moves = [moveOf(from, to, firstSlots(from, SLOTS))];
@@ -133,6 +133,21 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
     ];
   } finally {
     await removeTopology(monitor, id, work);
+  }
+}
+
+/** Asks until every node answers, and reports how long that took: a new cluster keeps two cores busy for a while. */
+async function allAnswering(monitor: EngineMonitor, id: string, say: Say): Promise<TopologySnapshot> {
+  const began = performance.now();
+  for (;;) {
+    const topology = await monitor.askAll(id);
+    if (!topology) throw new Error('the topology is gone');
+    const silent = topology.nodes.filter(({ answer }) => answer.kind !== 'data').length;
+    const seconds = (performance.now() - began) / 1000;
+    say(`${silent} nodes do not answer after ${seconds.toFixed(0)} s, load ${loadavg()[0]?.toFixed(0)}`);
+    if (silent === 0) return topology;
+    if (seconds > 120) throw new Error(`${silent} nodes do not answer`);
+    await sleep(1000);
   }
 }
 

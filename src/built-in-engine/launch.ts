@@ -36,9 +36,9 @@ function inRoot({ root, folder, user: { uid, gid }, command }: Program): string[
 const PRCTL = process.arch === 'x64' ? 157 : 167;
 
 /**
- * Runs a command for which faccessat2(2) does not exist, so that the C library falls back on older calls. The proot of
- * Debian and Ubuntu (5.1) lets that call look at the host's files: `test -x` then fails in the container, and the entry
- * point of redis:8 loads no modules. Node cannot install a seccomp(2) filter, but Perl can, and is always installed there.
+ * Runs a command with faccessat2(2) disabled, so that the C library falls back on older calls. Debian's proot 5.1 does
+ * not translate the paths of that call: `test -x` then fails in the container, and the entry point of redis:8 loads no
+ * modules. This is Perl because Node cannot install a seccomp(2) filter, and every Debian system has Perl.
  */
 const WITHOUT_FACCESSAT2 = `
 my ($load, $if_equal, $return, $faccessat2, $enosys, $allow) = (0x20, 0x15, 0x06, 439, 0x50026, 0x7fff0000);

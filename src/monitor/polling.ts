@@ -115,8 +115,8 @@ export class Polling {
 
 /**
  * The time between two rounds, ms. An answer costs about 1.2 ms of processor time, so above 60 nodes the interval grows
- * with their number, which keeps watching within a tenth of a core. It stops growing at 100 nodes, because the charts
- * need a sample every two seconds.
+ * with their number; the goal is a tenth of a core. It stops growing at 100 nodes, because the charts need a sample
+ * every two seconds.
  */
 export const roundMs = (intervalMs: number, nodes: number): number =>
   (intervalMs * Math.min(Math.max(nodes, 60), 100)) / 60;

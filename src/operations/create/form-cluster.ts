@@ -203,8 +203,8 @@ const REMEMBERED = 1024;
 
 /**
  * Adds the likely cause to a failure to form a large cluster. Every node talks to every other one, so from 33 nodes on,
- * the neighbor cache of the engine's machine overflows constantly and servers hang (they do not exit). With gc_thresh1 to 3 raised to
- * 20000, 40000 and 60000, 100 nodes on two cores took about 70 s.
+ * the neighbor cache of the engine's machine overflows constantly and servers hang; a server that exits has another
+ * problem. With gc_thresh1 to 3 raised to 20000, 40000 and 60000, 100 nodes on two cores took about 70 s.
  */
 export function withNeighbourAdvice(error: unknown, nodes: number): unknown {
   const needed = nodes * (nodes - 1);

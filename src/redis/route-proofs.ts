@@ -11,15 +11,6 @@ const PROVEN_MS = 5000;
 /** How long to wait before examining a failed route again, ms. */
 const AGAIN_MS = 1000;
 
-/**
- * How many searches run at once. Each starts a program in a container, and a hundred at once would compete for the
- * engine while their time limits run.
- */
-const SEARCHES_AT_ONCE = 12;
-
-/** After this long, a search no longer holds up the next one, since its server may be frozen. ms */
-const TURN_MS = 2000;
-
 interface Proof {
   /** The number of open connections. */
   open: number;
@@ -36,9 +27,6 @@ export class RouteProofs {
   readonly #proven = new Map<string, Proof>();
   readonly #failedAt = new Map<string, number>();
   readonly #searches = new Map<string, Promise<unknown>>();
-  /** The searches that wait for their turn, and how many turns are in progress. */
-  readonly #waiting: (() => void)[] = [];
-  #turns = 0;
 
   holds(route: string): boolean {
     const proof = this.#proven.get(route);
@@ -85,32 +73,12 @@ export class RouteProofs {
 
   /** Searches for a route to a server. Others can wait for it with {@link underWay}. */
   search<T>(server: string, act: () => Promise<T>): Promise<T> {
-    const search = this.#inTurn(act);
+    const search = act();
     const end = () => {
       this.#searches.delete(server);
     };
     this.#searches.set(server, search.then(end, end));
     return search;
-  }
-
-  async #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    if (this.#turns < SEARCHES_AT_ONCE) this.#turns++;
-    else await new Promise<void>((begin) => this.#waiting.push(begin));
-    let isOver = false;
-    const passOn = () => {
-      if (isOver) return;
-      isOver = true;
-      const next = this.#waiting.shift();
-      if (next) next();
-      else this.#turns--;
-    };
-    const timer = setTimeout(passOn, TURN_MS);
-    try {
-      return await act();
-    } finally {
-      clearTimeout(timer);
-      passOn();
-    }
   }
 }
 

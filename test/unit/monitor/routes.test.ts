@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { directRoutes, type Target } from '../../../src/redis/dial';
 import { RouteProofs } from '../../../src/redis/route-proofs';
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout'] }));
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 const published = { host: '127.0.0.1', port: 7000 };
@@ -43,22 +43,4 @@ test('what led elsewhere is left alone for a moment; who connects meanwhile wait
   await expect(search).rejects.toThrow('none');
   await expect(waiting).resolves.toBeUndefined();
   expect(proofs.underWay('s')).toBeUndefined();
-});
-
-test('searches for routes take turns, and those that hang do not hold up the others for long', async () => {
-  const proofs = new RouteProofs();
-  const begun: ((error: Error) => void)[] = [];
-  const searches = Array.from({ length: 30 }, (_, i) =>
-    proofs.search(`server ${i}`, () => new Promise((_, fail) => begun.push(fail))).catch(String),
-  );
-  expect(begun).toHaveLength(12);
-  begun[0]?.(new Error('refused'));
-  expect(await searches[0]).toBe('Error: refused');
-  expect(begun).toHaveLength(13);
-  await vi.advanceTimersByTimeAsync(2000);
-  expect(begun).toHaveLength(25);
-  // Its turn was over, so it has none to pass on.
-  begun[1]?.(new Error('no reply'));
-  await searches[1];
-  expect(begun).toHaveLength(25);
 });

@@ -160,14 +160,31 @@ async function depart(
     topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf),
     operation,
   );
-  if (plan.quorum !== undefined) {
-    const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
-    await setQuorum(sentinels, topology.name, plan.quorum);
+  await afterRemoval(topology.id, plan.node, async () => {
+    if (plan.quorum !== undefined) {
+      const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
+      await setQuorum(sentinels, topology.name, plan.quorum);
+    }
+    // A node that was already unresponsive would fail checks that are not about it.
+    if (!remaining.nodes.every((n) => observedRole(n) !== undefined)) return;
+    operation.step(text('Checking the remaining nodes'));
+    assertChecks(await checkTopology(remaining, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
+  });
+}
+
+/** Runs the steps that follow a removal. If they fail, the node is still gone, so there is nothing to retry. */
+async function afterRemoval(topologyId: string, node: NodeRef, steps: () => Promise<void>): Promise<void> {
+  try {
+    await steps();
+  } catch (error) {
+    throw new Failure(text('{0} was removed, but the remaining nodes have a problem', node.name), {
+      why: errorMessage(error),
+      next: text('The dashboard shows what is wrong.'),
+      remedies: ['openDashboard', 'showLog'],
+      about: topologyId,
+      cause: error,
+    });
   }
-  // A node that was already unresponsive would fail checks that are not about it.
-  if (!remaining.nodes.every((n) => observedRole(n) !== undefined)) return;
-  operation.step(text('Checking the remaining nodes'));
-  assertChecks(await checkTopology(remaining, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
 }
 
 const EMPTY_MS = 20_000;

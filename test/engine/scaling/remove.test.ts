@@ -6,6 +6,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
+import { killNodes } from '../../../src/operations/lifecycle';
 import { spreadSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
@@ -109,4 +110,23 @@ test('cluster: a master is removed although its shard takes seconds to load the 
   await demand(t.id, 'cluster 2+3', [gone]);
   expect(await harm(bed, t.id, 1)).toEqual(UNHARMED);
   await removeTopology(bed.monitor, t.id, work());
+});
+
+test('a removal is reported as done even if another node dies before the final checks', async () => {
+  const t = await bed.create(await bed.spec('cluster', 'redis:8.0'));
+  const [gone, victim] = t.nodes.filter((n) => observedRole(n) === 'replica');
+  if (!gone || !victim) throw new Error('two replicas');
+  const recorded = work();
+  const operation = {
+    ...recorded,
+    // The last thing that is awaited before the container is removed.
+    async proveLock() {
+      if (recorded.steps.at(-1)?.startsWith('The other nodes forget'))
+        await killNodes(bed.monitor, [victim.id], work());
+    },
+  };
+  await expect(removeNode(bed.monitor, migrations, t.id, gone.id, 'leave', operation)).rejects.toThrow(
+    `${gone.name} was removed, but`,
+  );
+  expect(bed.get(t.id).nodes.map(({ name }) => name)).not.toContain(gone.name);
 });

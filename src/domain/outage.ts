@@ -174,7 +174,7 @@ function underSentinels(
   const [view] = views;
   // A failover needs the votes of a majority of all sentinels, not just the quorum.
   if (!view || views.length * 2 <= sentinels) return promoteOrStart(lost);
-  return text('Wait: the sentinels step in after {0}', formatDuration(view.downAfterMs));
+  return text('Wait: the sentinels step in after {0} of silence', formatDuration(view.downAfterMs));
 }
 
 function inCluster(

@@ -56,7 +56,7 @@ test('when a master dies, the deck says what happened, what clients see, and wha
     says: 'sessions-6379 is down',
     cells: {
       'What clients see': 'Writes fail; replicas can still be read',
-      'What to do': 'Wait: the sentinels step in after 5.0 s',
+      'What to do': 'Wait: the sentinels step in after 5.0 s of silence',
     },
   });
   await o.show(withNode(replication(), 'cache-6379', stopped));

@@ -9,6 +9,7 @@ import {
   killNodes,
   pauseNodes,
   type Remark,
+  type RestartOptions,
   restartNodes,
   startNodes,
   stopNodes,
@@ -18,7 +19,7 @@ import type { Application } from './application';
 import { runOperation } from './run-operation';
 
 export { lossByRestarting, lossByStopping } from '../operations/failover/keep-newest-copy';
-export { deletedByStopping } from '../operations/lifecycle';
+export { deletedByStopping, type RestartOptions } from '../operations/lifecycle';
 
 export interface ChosenNode {
   readonly node: NodeSnapshot;
@@ -33,6 +34,7 @@ interface NodeAction {
     monitor: EngineMonitor,
     nodeIds: string[],
     operation: OperationContext,
+    options: RestartOptions,
   ) => Promise<readonly Remark[]>;
   readonly doing: (who: Text) => Text;
   readonly done: (who: Text) => Text;
@@ -113,6 +115,7 @@ export async function actOnNodes(
   name: NodeActionName,
   chosen: readonly ChosenNode[],
   operation: OperationContext,
+  options: RestartOptions = {},
 ): Promise<readonly Remark[]> {
   const { run, doing, done, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
   const topologies = new Map(chosen.map(({ topology }) => [topology.id, topology]));
@@ -121,6 +124,7 @@ export async function actOnNodes(
       app.monitor,
       chosen.map(({ node }) => node.id),
       own,
+      options,
     );
   let inAll = all;
   for (const topology of topologies.values()) {

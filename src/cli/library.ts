@@ -56,7 +56,10 @@ async function start(
   const act = (name: NodeActionName) => (node: string) =>
     run(async () => {
       const topology = await now();
-      await actOnNodes(app, name, [{ node: nodeIn(topology, node), topology }], cancelable);
+      // A test cannot be asked, and may want to see its data disappear.
+      await actOnNodes(app, name, [{ node: nodeIn(topology, node), topology }], cancelable, {
+        acceptsLoss: true,
+      });
     });
   let removal: Promise<void> | undefined;
   const remove = () => {

@@ -165,6 +165,11 @@ export async function deletedByStopping(
   ];
 }
 
+export interface RestartOptions {
+  /** Whether a server with neither persistence nor replicas is restarted even though it has keys. */
+  readonly acceptsLoss?: boolean;
+}
+
 /**
  * Restarts the nodes' containers one after another, so that the other nodes keep the data available; the servers may
  * save first. A master without persistence fails over beforehand, and one that could not save comes back as a replica.
@@ -174,6 +179,7 @@ export async function restartNodes(
   monitor: EngineMonitor,
   nodeIds: readonly string[],
   operation: OperationContext,
+  { acceptsLoss = false }: RestartOptions = {},
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
   for (const { container } of nodesOf(monitor, nodeIds))
@@ -181,7 +187,7 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
-    const handedOver = await handOverBeforeRestart(monitor, id, operation);
+    const handedOver = await handOverBeforeRestart(monitor, id, operation, acceptsLoss);
     await each(monitor, [id], operation, step, stopInRole(monitor, [id], operation));
     // Not cancellable: the node would stay stopped.
     const started = await startNodes(monitor, [id], { ...operation, signal: NEVER });

@@ -87,6 +87,7 @@ export async function promoteBeforeStart(
 /**
  * Runs before a server restarts. A master without persistence would come back empty, and its replicas would copy that,
  * so it fails over first.
+ * @param acceptsLoss whether the user has agreed to lose what {@link lossByRestarting} names
  * @returns a remark about the failover; undefined when none was needed
  * @throws Failure when it cannot fail over, has partly migrated slots, or holds the only copy of its shard's data; the
  *   server must not be restarted then. Cancelled
@@ -95,11 +96,22 @@ export async function handOverBeforeRestart(
   monitor: EngineMonitor,
   nodeId: string,
   operation: OperationContext,
+  acceptsLoss: boolean,
 ): Promise<Text | undefined> {
   const before = monitor.store.findNode(nodeId);
   if (!before) return undefined;
   const persistence = await persistenceOf(monitor, before);
   const found = await notTheLast(monitor, before, persistence, operation);
+  // Since the user was asked, the node may have received its first keys or lost its last replica.
+  if (
+    found &&
+    !acceptsLoss &&
+    persistence === 'none' &&
+    (await lossByRestarting(monitor, [found.node])).length > 0
+  )
+    throw new Failure(text('{0} was not restarted: only its memory holds the data', found.node.name), {
+      next: text('To restart it anyway, choose Restart Node and confirm the loss.'),
+    });
   if (!found || observedRole(found.node) !== 'master') return undefined;
   const { node, topology } = found;
   if (hasOpenSlots(node))
@@ -120,26 +132,7 @@ export async function lossByStopping(
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
-  const containers = new Set(nodes.map(({ container }) => container.id));
-  const stops = ({ container }: NodeSnapshot) => containers.has(container.id);
-  const [holders, silent]: [NodeSnapshot[], NodeSnapshot[]] = [[], []];
-  for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(stops))) {
-    const topology = await monitor.askAll(id);
-    if (!topology) continue;
-    for (const { master, replicas } of topologyStructure(topology).shards) {
-      const family = [...(master ? [master] : []), ...replicas];
-      if (family.some((node) => !stops(node) && hasKeys(node))) continue;
-      const stopping = family.filter((node) => stops(node) && (hasKeys(node) || isSilent(node)));
-      const kept = await Promise.all(stopping.map((node) => persistenceOf(monitor, { node, topology })));
-      if (kept.some((persistence) => persistence !== 'none')) continue;
-      const [most] = stopping.toSorted((a, b) => keysOf(b) - keysOf(a));
-      if (most) (hasKeys(most) ? holders : silent).push(most);
-    }
-  }
-  const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
-  const lost = text('Data that is only in memory will be lost: {0} (keys: {1})', named(holders), keys);
-  const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', named(silent));
-  return [...(holders.length > 0 ? [lost] : []), ...(silent.length > 0 ? [doubtful] : [])];
+  return lossInShards(monitor, nodes, () => true);
 }
 
 /**
@@ -152,16 +145,35 @@ export async function lossByRestarting(
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
-  const ids = new Set(nodes.map(({ id }) => id));
-  const alone: NodeSnapshot[] = [];
-  for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.has(id)))) {
+  return lossInShards(monitor, nodes, (family) => family.length === 1);
+}
+
+/** @param counts whether a shard with these data nodes is considered */
+async function lossInShards(
+  monitor: EngineMonitor,
+  nodes: readonly NodeSnapshot[],
+  counts: (family: readonly NodeSnapshot[]) => boolean,
+): Promise<Text[]> {
+  const containers = new Set(nodes.map(({ container }) => container.id));
+  const stops = ({ container }: NodeSnapshot) => containers.has(container.id);
+  const [holders, silent]: [NodeSnapshot[], NodeSnapshot[]] = [[], []];
+  for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(stops))) {
     const topology = await monitor.askAll(id);
-    if (topology)
-      alone.push(
-        ...topology.nodes.filter((node) => ids.has(node.id) && others({ node, topology }).length === 0),
-      );
+    if (!topology) continue;
+    for (const { master, replicas } of topologyStructure(topology).shards) {
+      const family = [...(master ? [master] : []), ...replicas];
+      if (!counts(family) || family.some((node) => !stops(node) && hasKeys(node))) continue;
+      const stopping = family.filter((node) => stops(node) && (hasKeys(node) || isSilent(node)));
+      const kept = await Promise.all(stopping.map((node) => persistenceOf(monitor, { node, topology })));
+      if (kept.some((persistence) => persistence !== 'none')) continue;
+      const [most] = stopping.toSorted((a, b) => keysOf(b) - keysOf(a));
+      if (most) (hasKeys(most) ? holders : silent).push(most);
+    }
   }
-  return lossByStopping(monitor, alone);
+  const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
+  const lost = text('Data that is only in memory will be lost: {0} (keys: {1})', named(holders), keys);
+  const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', named(silent));
+  return [...(holders.length > 0 ? [lost] : []), ...(silent.length > 0 ? [doubtful] : [])];
 }
 
 const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');

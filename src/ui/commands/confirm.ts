@@ -1,11 +1,18 @@
 import { window } from 'vscode';
-import { type ChosenNode, deletedByStopping, lossByRestarting, lossByStopping } from '../../app/node-actions';
+import {
+  type ChosenNode,
+  deletedByStopping,
+  lossByRestarting,
+  lossByStopping,
+  type RestartOptions,
+} from '../../app/node-actions';
 import { type FailoverStep, stepLines } from '../../domain/failover/failover-plan';
 import { Cancelled } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { localize, t } from '../localize';
+import { withViewProgress } from './progress';
 
 /**
  * Shows which commands will be sent to which nodes, and the consequences, before anything is done.
@@ -29,18 +36,26 @@ export async function confirmPlan(
  */
 export async function confirmStop(monitor: EngineMonitor, chosen: readonly ChosenNode[]): Promise<void> {
   const nodes = chosen.map(({ node }) => node);
-  const losses = [...(await deletedByStopping(monitor, nodes)), ...(await lossByStopping(monitor, nodes))];
+  const losses = await withViewProgress(monitor.log, async () => [
+    ...(await deletedByStopping(monitor, nodes)),
+    ...(await lossByStopping(monitor, nodes)),
+  ]);
   const stopsAll = (container: string, servers: string) =>
     text('Stopping {0} stops all servers in it: {1}', container, servers);
   await confirmSharedContainers(monitor, chosen, stopsAll, losses);
 }
 
-/** Does the same before nodes are restarted. @throws Cancelled */
-export async function confirmRestart(monitor: EngineMonitor, chosen: readonly ChosenNode[]): Promise<void> {
+/** Does the same before nodes are restarted. @returns what the user has agreed to @throws Cancelled */
+export async function confirmRestart(
+  monitor: EngineMonitor,
+  chosen: readonly ChosenNode[],
+): Promise<RestartOptions> {
   const nodes = chosen.map(({ node }) => node);
   const restartsAll = (container: string, servers: string) =>
     text('Restarting {0} restarts all servers in it: {1}', container, servers);
-  await confirmSharedContainers(monitor, chosen, restartsAll, await lossByRestarting(monitor, nodes));
+  const losses = await withViewProgress(monitor.log, () => lossByRestarting(monitor, nodes));
+  await confirmSharedContainers(monitor, chosen, restartsAll, losses);
+  return { acceptsLoss: losses.length > 0 };
 }
 
 /** Does the same before nodes are killed. That their memory is lost is what the user wants. @throws Cancelled */

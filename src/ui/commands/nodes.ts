@@ -41,7 +41,20 @@ export const startCommand = nodeCommand('start', text('Select a node to start'))
 
 export const stopCommand = nodeCommand('stop', text('Select a node to stop'), confirmStop);
 
-export const restartCommand = nodeCommand('restart', text('Select a node to restart'), confirmRestart);
+export const restartCommand: Command = async (from, args) => {
+  const { context, chosen } = await pickNodes(
+    from,
+    args,
+    text('Select a node to restart'),
+    NODE_ACTIONS.restart.able,
+  );
+  const agreed = await confirmRestart(context.monitor, chosen);
+  showRemarks(
+    await withViewProgress(context.log, (operation) =>
+      actOnNodes(context, 'restart', chosen, operation, agreed),
+    ),
+  );
+};
 
 export const pauseCommand = nodeCommand('pause', text('Select a node to pause'), (monitor, chosen) =>
   confirmSharedContainers(monitor, chosen, (container, servers) =>

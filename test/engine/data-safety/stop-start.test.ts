@@ -6,7 +6,7 @@ import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { lossByRestarting, lossByStopping } from '../../../src/operations/failover/keep-newest-copy';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { onServers } from '../core';
 import { work } from '../create/bed';
 import { fillSlot } from '../failover/fill-slot';
@@ -185,4 +185,18 @@ test('a user who restarts a master without persistence or replicas is told what 
   expect(await loss(bare)).toEqual([`Data that is only in memory will be lost: ${master.name} (keys: 100)`]);
   await bed.run(master, 'CONFIG', 'SET', 'save', '900 1');
   expect(await loss(bare)).toEqual([]);
+});
+
+test('a master without persistence or replicas that gets its first keys after the user was asked keeps them', async () => {
+  const t = await create('cluster', 'redis:8.0', { persistence: 'none', replicasPerMaster: 0 });
+  const late = headOf(t);
+  const ids = [...t.nodes.filter(({ id }) => id !== late.id).slice(0, 1), late].map(({ id }) => id);
+  expect(await lossByRestarting(bed.monitor, t.nodes)).toEqual([]);
+  await fillSlot(bed, late, firstSlots(late, 1)[0] ?? 0, 100);
+
+  await expect(restartNodes(bed.monitor, ids, work())).rejects.toThrow(`${late.name} was not restarted`);
+  expect(await bed.run(late, 'DBSIZE')).toBe(100);
+
+  await restartNodes(bed.monitor, [late.id], work(), { acceptsLoss: true });
+  await expect.poll(() => bed.run(late, 'DBSIZE')).toBe(0);
 });

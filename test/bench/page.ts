@@ -81,8 +81,11 @@ function lineOf(p: ClusterPeer, me: boolean): string {
 function parsing(): number {
   const [first] = thousandNodes().nodes;
   const view = first?.answer.kind === 'data' ? first.answer.cluster : undefined;
-  const reply = (view?.peers ?? []).map((p) => lineOf(p, p.id === view?.myId)).join('\n');
-  const took = Array.from({ length: PARSES }, () => {
+  const took = Array.from({ length: PARSES }, (_, configEpoch) => {
+    // Every line differs from the last time, because the parser caches replies and lines.
+    const reply = (view?.peers ?? [])
+      .map((p) => lineOf({ ...p, configEpoch }, p.id === view?.myId))
+      .join('\n');
     const start = performance.now();
     const { peers } = parseClusterNodes(reply);
     if (peers.length !== 1000) throw new Error(`${peers.length} peers read`);

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import { Dashboard } from './dashboard';
+import { fillCluster } from './fill-cluster';
 import { journey } from './journey';
 import { rowOf, seeRow } from './tree';
 
@@ -39,3 +40,23 @@ journey(
     await dashboard.health('2 of 2 replicas in sync').waitFor();
   },
 );
+
+journey('a restart that would lose the only copy of the data asks first', 'restart-loss', async (me) => {
+  const { workbench, ground, picture } = me;
+  const { name, nodes } = await ground.make('cluster', { persistence: 'none', replicasPerMaster: 0 });
+  const [master] = nodes;
+  if (!master) throw new Error('no master');
+  const keys = await fillCluster(ground, [master], 300);
+  await seeRow(workbench, name, '');
+  const question = `will be lost: ${master.name} (keys: ${keys})`;
+
+  await workbench.chooseFromMenu(rowOf(workbench, master.name), 'Restart Node');
+  await workbench.dialog(question).waitFor();
+  await picture('1-question');
+  await workbench.answerDialog(question, 'Cancel');
+  expect(await ground.run(master, 'DBSIZE')).toBe(keys);
+
+  await workbench.chooseFromMenu(rowOf(workbench, master.name), 'Restart Node');
+  await workbench.answerDialog(question, 'Continue');
+  await expect.poll(() => ground.run(master, 'DBSIZE'), { timeout: 30_000 }).toBe(0);
+});

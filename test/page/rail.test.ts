@@ -4,6 +4,7 @@ import { type Opened, pages } from './open-page';
 import { button, calls, facts, node, pulse, rail } from './parts';
 import { cluster } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
+import { NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel, sentinelNode, view } from './snapshots/sentinel';
 import { locked, paused, stopped } from './snapshots/states';
@@ -145,6 +146,23 @@ test('a failover that is under way has its stages on top', async () => {
     .toContain('redirect the other replicas');
   expect(await rail(o).locator('li.done').count()).toBe(4);
   await o.close();
+});
+
+test('the chart has a gap where nobody watched, but not between two slow rounds', async () => {
+  const snapshot = replication();
+  const linesOf = async (secondsAgo: readonly number[]) => {
+    const at = secondsAgo.map((seconds) => NOW - seconds * 1000);
+    const series = { at, value: at.map(() => 400) };
+    const history = { [snapshot.nodes[0]?.id ?? '']: { bytesPerSecond: series, opsPerSecond: series } };
+    const o = await open();
+    await o.show(snapshot, {}, { history });
+    const path = await pulse(o).locator('.area .line').getAttribute('d');
+    await o.close();
+    return path?.match(/M/g)?.length;
+  };
+  // A point stands for two seconds.
+  expect(await linesOf([17, 13, 9, 5])).toBe(1);
+  expect(await linesOf([19, 17, 7, 5])).toBe(2);
 });
 
 test('a node offers what its state allows, and its facts', async () => {

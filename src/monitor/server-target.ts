@@ -1,3 +1,4 @@
+import pLimit, { type LimitFunction } from 'p-limit';
 import type { Engine } from '../docker/engine';
 import { execCommands, openTunnel } from '../docker/exec';
 import type { Login } from '../domain/secrets';
@@ -8,6 +9,22 @@ import type { TlsIdentity } from '../redis/tls';
 
 /** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
 const proofs = new WeakMap<Engine, RouteProofs>();
+
+/**
+ * How many tunnels are opened at once on one machine. Each starts a program in a container. With a hundred at once on
+ * two cores, none was ready within its time limit, and the retries kept it that way.
+ */
+const TUNNELS_AT_ONCE = 6;
+
+/** By machine, so that one that hangs does not hold up the others. */
+const tunnelLimits = new WeakMap<Engine, Map<string | undefined, LimitFunction>>();
+
+function tunnelLimit(engine: Engine, machine: string | undefined): LimitFunction {
+  const limits = tunnelLimits.get(engine) ?? new Map<string | undefined, LimitFunction>();
+  const limit = limits.get(machine) ?? pLimit(TUNNELS_AT_ONCE);
+  tunnelLimits.set(engine, limits.set(machine, limit));
+  return limit;
+}
 
 /** The parts of a node needed to reach its server. */
 export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
@@ -42,6 +59,7 @@ export function serverTarget(
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
     tunnel: () => openTunnel(engine, id, node.port),
     networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, { host: ip }),
+    limitTunnels: tunnelLimit(engine, machine),
     ownClient: (commands) => askOwnClient(engine, id, node.port, commands),
     proofs: known,
     login,

@@ -103,6 +103,8 @@ export interface Target {
    * Tests of a disconnected network must not bypass it. The tunnel may then only be used to verify the other routes.
    */
   readonly avoidsTunnel?: boolean;
+  /** Limits how many tunnels are opened at once. Time limits start when a tunnel's turn has come. */
+  readonly limitTunnels?: <T>(open: () => Promise<T>) => Promise<T>;
   /** What is known about the direct routes. Undefined if they need no proof. */
   readonly proofs?: RouteProofs;
   /** Called for each new connection. Undefined if the server requires no login. */

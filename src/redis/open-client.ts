@@ -120,7 +120,7 @@ async function searchRoute(
   }
   const listClients = async () => {
     if (noTunnel) return listByOwnClient(target);
-    inside ??= await enter(entrance, 'tunnel');
+    inside ??= await enterTunnel(entrance);
     return String(await inside.redis.call(...LIST_CLIENTS));
   };
   for (const route of doubtful) {
@@ -167,13 +167,18 @@ async function enterContainer(entrance: Entrance, doubtful: readonly DirectRoute
   const { target, tried } = entrance;
   if (!target.tunnel || target.avoidsTunnel) throw new NoRoute(target.name, tried);
   try {
-    return await enter(entrance, 'tunnel');
+    return await enterTunnel(entrance);
   } catch (error) {
     if (!(error instanceof RouteFailed)) throw error;
     const untried = doubtful.filter(({ route }) => !tried.some((t) => t.route === route));
     const others = await Promise.all(untried.map((route) => whyDoubtful(target, route)));
     throw new NoRoute(target.name, [...tried, ...others, error.met], error);
   }
+}
+
+function enterTunnel(entrance: Entrance): Promise<Client> {
+  const open = () => enter(entrance, 'tunnel');
+  return entrance.target.limitTunnels?.(open) ?? open();
 }
 
 async function whyDoubtful(target: Target, route: DirectRoute): Promise<FailedRoute> {

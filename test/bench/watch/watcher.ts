@@ -58,6 +58,9 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
   });
   await monitor.connect();
   monitor.attention('bench', topologyId);
+  // Connecting to a hundred nodes through their engines takes a while, and happens only once.
+  while (monitor.store.get(topologyId)?.nodes.some(({ answer }) => answer.kind === 'pending') ?? true)
+    await sleep(200);
   await sleep(settleMs);
   bytes = 0;
   engineEvents = 0;

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { connectEngine } from '../../../src/docker/connect-engine';
 import type { Engine } from '../../../src/docker/engine';
 import { serverTarget } from '../../../src/monitor/server-target';
+import { openClient } from '../../../src/redis/open-client';
 import { observed } from '../domain/observed';
 
 const engineAt = (host: string) => connectEngine({ id: host, name: host, host, source: 'setting' });
@@ -29,4 +30,22 @@ test('a port that is published on one address is looked for there', () => {
     host: '192.168.1.5',
     port: 7000,
   });
+});
+
+test('six tunnels are opened at once on a machine, and a machine that hangs does not hold up another', async () => {
+  const engine = engineAt('ssh://far');
+  const opening: { machine: string; fail(error: Error): void }[] = [];
+  const open = (machine: string, index: number) => {
+    const node = observed(index, { kind: 'pending' }, { container: { machine, publishedOn: '127.0.0.1' } });
+    const tunnel = () => new Promise<never>((_, fail) => opening.push({ machine, fail }));
+    return openClient({ ...serverTarget(engine, node, async () => undefined), tunnel }, 1000).catch(String);
+  };
+  const machines = () => opening.map(({ machine }) => machine).join('');
+  const [first] = [...'aaaaaaaab'].map(open);
+  await expect.poll(machines).toBe('aaaaaab');
+
+  opening[0]?.fail(new Error('refused'));
+  expect(await first).toContain('refused');
+  await expect.poll(machines).toBe('aaaaaaba');
+  engine.dispose();
 });

@@ -3,7 +3,16 @@ import { advise, type Remedy, repairWith } from '../repair/repair';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { isAt, isMasterElsewhere, isReached, nodeAt } from '../topology';
-import { type ClusterMember, isMaster, lineOf, membersIn, parties, saidOf, twins } from './cluster-views';
+import {
+  type ClusterMember,
+  distinctEntries,
+  isMaster,
+  lineOf,
+  membersIn,
+  parties,
+  saidOf,
+  twins,
+} from './cluster-views';
 import { areApart, commonNetwork, hasFixedAddress, networksOf, networkWords } from './containers';
 import { evidenceLine, idsOf, namesOf, oncePerSnapshot, type Rule, replicasIn, wakeNodes } from './rule';
 
@@ -22,7 +31,9 @@ const cuts = oncePerSnapshot((snapshot: TopologySnapshot): readonly Cut[] => {
   const members = membersIn(snapshot);
   const drifted = new Set(driftedIn(snapshot).map((d) => d.node));
   const doubled = new Set(twins(snapshot).flat());
+  const entries = distinctEntries(members);
   return members.flatMap((target) => {
+    if (entries.get(target.view.myId)?.every(isReached)) return [];
     if (drifted.has(target.node) || doubled.has(target) || target.node.evidence?.misannounced) return [];
     const lines = saidOf(target.view.myId, members);
     const by = lines.filter(({ peer }) => !isReached(peer)).map((l) => l.by);
@@ -138,12 +149,14 @@ interface Drifted {
 /** Members that others list at an address their container does not have, or no longer has. */
 const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted[] => {
   const members = membersIn(snapshot);
+  const entries = distinctEntries(members);
   return members.flatMap(({ node, view }) => {
     const { config, container } = node.evidence ?? {};
     const own = [node.container.ip, ...(container?.networks.map((n) => n.address) ?? [])].filter(
       (ip): ip is string => ip !== undefined && ip !== '',
     );
     if (!config || own.length === 0 || config.announceIp !== '' || config.announceClientIp !== '') return [];
+    if (entries.get(view.myId)?.every(({ ip }) => own.includes(ip))) return [];
     const wrong = saidOf(view.myId, members).filter(
       ({ by, peer }) =>
         peer.ip !== '' && !own.includes(peer.ip) && !areApart(node, by.node) && !isInside(peer.ip, node, by),

@@ -74,13 +74,33 @@ export function saidOf(
   id: string,
   members: readonly ClusterMember[],
 ): { by: ClusterMember; peer: ClusterPeer }[] {
-  const said = [];
-  // Not flatMap, which allocates an array per member: with 100 nodes, this runs 20,000 times a second.
-  for (const by of members) {
+  return members.flatMap((by) => {
     const peer = by.view.myId === id ? undefined : peersById(by.view).get(id);
-    if (peer) said.push({ by, peer });
-  }
-  return said;
+    return peer ? [{ by, peer }] : [];
+  });
+}
+
+/** The distinct entries that other members have for each node, by cluster id. */
+type Entries = ReadonlyMap<string, readonly ClusterPeer[]>;
+
+const knownEntries = new WeakMap<ClusterView, { views: readonly ClusterView[]; entries: Entries }>();
+
+/**
+ * Lets a rule skip {@link saidOf} for nodes about which nobody reports anything unusual. With 100 nodes there are 10,000
+ * entries, but equal ones are the same object (parse/cluster-nodes.ts), and the result is reused until a view changes.
+ */
+export function distinctEntries(members: readonly ClusterMember[]): Entries {
+  const views = members.map(({ view }) => view);
+  const [first] = views;
+  if (!first) return new Map();
+  const known = knownEntries.get(first);
+  if (known?.views.length === views.length && known.views.every((view, i) => view === views[i]))
+    return known.entries;
+  const entries = new Map<string, ClusterPeer[]>();
+  for (const peer of new Set(views.flatMap(({ myId, peers }) => peers.filter(({ id }) => id !== myId))))
+    entries.set(peer.id, [...(entries.get(peer.id) ?? []), peer]);
+  knownEntries.set(first, { views, entries });
+  return entries;
 }
 
 /** The relevant parts of a line of CLUSTER NODES. */

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { type ClusterMember, distinctEntries } from '../../../src/domain/findings/cluster-views';
+import { clusterView } from '../../../src/domain/parse/cluster-nodes';
+import { observed } from '../domain/observed';
+
+/** A member of a cluster of the nodes a, b and c, which may have lost its link to one of them. */
+function member(me: string, lost?: string): ClusterMember {
+  const lines = ['a', 'b', 'c'].map((id, i) => {
+    const flags = id === me ? 'myself,master' : 'master';
+    return `${id} 10.0.0.${i}:7000@17000 ${flags} - 0 0 ${i} ${id === lost ? 'disconnected' : 'connected'}`;
+  });
+  const view = clusterView(lines.join('\n'), '');
+  const self = view.peers.find(({ id }) => id === me);
+  if (!self) throw new Error(`no node ${me}`);
+  return { node: observed(0, { kind: 'pending' }), view, self };
+}
+
+test('what members report about each other is collected once, and again when any view changes', () => {
+  const [a, b, c] = [member('a'), member('b'), member('c')];
+  const linksToA = (members: ClusterMember[]) =>
+    distinctEntries(members)
+      .get('a')
+      ?.map(({ linkConnected }) => linkConnected);
+  expect(distinctEntries([a, b, c])).toBe(distinctEntries([{ ...a }, b, c]));
+  expect(linksToA([a, b, c])).toEqual([true]);
+  expect(linksToA([a, b, member('c', 'a')])).toEqual([true, false]);
+  expect(linksToA([a, b])).toEqual([true]);
+});

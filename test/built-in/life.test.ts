@@ -19,7 +19,7 @@ import { builtInSocket, removeBuiltInEngine } from '../../src/docker/built-in-en
 import { inspectContainer, startContainer, stopContainer } from '../../src/docker/containers';
 import { exec } from '../../src/docker/exec';
 import { readFile } from '../../src/docker/files';
-import { IMAGE, type Lab, openLab } from '../engine/docker/lab';
+import { type Lab, openLab } from '../engine/docker/lab';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
 import { findProgram, installPackages } from '../lab/debian';
 import { freePort } from '../lab/free-port';
@@ -122,10 +122,12 @@ describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
   });
 
   test('a server of an image runs, and is reached at its published port', { tags: ['all'] }, async () => {
-    await ensureImages([IMAGE], () => {});
+    // Unlike the other tests' image, it has bash.
+    const image = 'redis:8.0';
+    await ensureImages([image], () => {});
     const port = await freePort();
-    const command = [`redis-server --port ${port} --save ''`];
-    const id = await lab.container('server', command, { publish: [{ port, hostIp: '127.0.0.1' }] });
+    const command = [`exec redis-server --port ${port} --save ''`];
+    const id = await lab.container('server', command, { image, publish: [{ port, hostIp: '127.0.0.1' }] });
     await startContainer(lab.engine, id);
     const ping = ['redis-cli', '-p', String(port), 'PING'];
     await expect.poll(async () => (await exec(lab.engine, id, ping)).stdout).toBe('PONG\n');

@@ -85,6 +85,9 @@ export const TIERS: readonly (readonly Tier[])[] = [
     : []),
   [host],
   // Endurance runs next to the engine tests: most of its ten minutes are spent waiting.
-  [{ ...vitest('endurance', 'engine', 'images'), onlyAll: true }, vitest('engine', 'engine', 'images')],
+  [
+    { ...vitest('endurance', 'engine', 'images'), onlyAll: true },
+    vitest('engine', 'dist', 'engine', 'images'),
+  ],
   [vitest('journey', 'dist', 'vsix', 'engine', 'images', 'chromium', 'editor')],
 ];

@@ -20,10 +20,13 @@ export interface Started {
   says(words: RegExp): Promise<RegExpExecArray>;
 }
 
-/** `redis-topology-lab` from its sources, as words for a shell in the project's folder. */
-export const COMMAND = `${process.execPath} --import tsx src/cli/main.ts`;
+/**
+ * `redis-topology-lab`, as words for a shell in the project's folder. It is the bundle, because loading the sources takes
+ * seconds of processor time, and a test may run a dozen commands.
+ */
+export const COMMAND = `${process.execPath} dist/command-line.js`;
 
-/** Starts `redis-topology-lab` from its sources. */
+/** Starts `redis-topology-lab`. */
 export function start(...args: readonly string[]): Started {
   const [program = '', ...words] = COMMAND.split(' ');
   const child = spawn(program, [...words, ...args], {
@@ -54,5 +57,5 @@ export function start(...args: readonly string[]): Started {
   return { child, ended, lines: createInterface(child.stderr), says };
 }
 
-/** Runs `redis-topology-lab` from its sources until it ends. */
+/** Runs `redis-topology-lab` until it ends. */
 export const cli = (...args: readonly string[]): Promise<Ended> => start(...args).ended;

@@ -25,7 +25,7 @@ async function call(name: string, args: Record<string, unknown> = {}): Promise<s
 
 const server = {
   command: process.execPath,
-  args: ['--import', 'tsx', 'src/cli/main.ts', 'mcp'],
+  args: ['dist/command-line.js', 'mcp'],
   cwd: projectDir,
   env: Object.fromEntries(Object.entries(process.env).filter(([, value]) => value !== undefined)) as Record<
     string,

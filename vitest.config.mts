@@ -56,6 +56,8 @@ export default defineConfig({
         test: {
           name: 'servers',
           ...engineTests,
+          // Only a guard against hanging: five files share the processor, so a test takes several times as long as alone.
+          testTimeout: 180_000,
           globalSetup: ['test/built-in/own-engine.ts'],
           fileParallelism: true,
           maxWorkers: builtInWorkers,

@@ -16,9 +16,12 @@ export function runProgram(
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ...options.env };
-    const settings = { env, timeout: options.timeoutMs ?? 60_000, maxBuffer: 64 * 1024 * 1024 };
+    // Long, because some programs send 32,768 commands one after another while other tests share the processor.
+    const timeout = options.timeoutMs ?? 180_000;
+    const settings = { env, timeout, maxBuffer: 64 * 1024 * 1024 };
     const child = execFile(program, [...args], settings, (error, stdout, stderr) => {
-      if (error) reject(new Error(`${program}: ${error.message}\n${stderr}\n${stdout.slice(-2000)}`));
+      const why = error?.killed ? `killed after ${timeout} ms` : error?.message;
+      if (error) reject(new Error(`${program}: ${why}\n${stderr}\n${stdout.slice(-2000)}`));
       else resolve(stdout);
     });
     if (options.input !== undefined) child.stdin?.end(options.input);

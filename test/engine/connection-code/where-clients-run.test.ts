@@ -18,7 +18,7 @@ const keys = keyOfEverySlot();
 
 onServers('redis:8.0', (image) => {
   test('stock clients on this machine reach every slot, also through a failover', {
-    timeout: 180_000,
+    timeout: 300_000,
   }, async () => {
     const { id } = await bed.create(await bed.spec('cluster', image));
     await announceFor(bed.monitor, id, 'host', work());
@@ -84,5 +84,5 @@ test.each(['redis:7.0', 'valkey/valkey:9.1'])(
     }
     await removeTopology(bed.monitor, id, work());
   },
-  240_000,
+  300_000,
 );

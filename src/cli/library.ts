@@ -56,10 +56,9 @@ async function start(
   const act = (name: NodeActionName) => (node: string) =>
     run(async () => {
       const topology = await now();
+      const chosen = { node: nodeIn(topology, node), topology };
       // A test cannot be asked, and may want to see its data disappear.
-      await actOnNodes(app, name, [{ node: nodeIn(topology, node), topology }], cancelable, {
-        acceptsLoss: true,
-      });
+      await actOnNodes(app, name, [chosen], cancelable, { mayLoseData: [chosen.node.id] });
     });
   let removal: Promise<void> | undefined;
   const remove = () => {

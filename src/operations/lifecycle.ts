@@ -166,8 +166,8 @@ export async function deletedByStopping(
 }
 
 export interface RestartOptions {
-  /** Whether a server with neither persistence nor replicas is restarted even though it has keys. */
-  readonly acceptsLoss?: boolean;
+  /** Ids of the nodes that are restarted even if their memory holds the only copy of their keys. */
+  readonly mayLoseData?: readonly string[];
 }
 
 /**
@@ -179,7 +179,7 @@ export async function restartNodes(
   monitor: EngineMonitor,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { acceptsLoss = false }: RestartOptions = {},
+  { mayLoseData = [] }: RestartOptions = {},
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
   for (const { container } of nodesOf(monitor, nodeIds))
@@ -187,7 +187,7 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
-    const handedOver = await handOverBeforeRestart(monitor, id, operation, acceptsLoss);
+    const handedOver = await handOverBeforeRestart(monitor, id, operation, mayLoseData.includes(id));
     await each(monitor, [id], operation, step, stopInRole(monitor, [id], operation));
     // Not cancellable: the node would stay stopped.
     const started = await startNodes(monitor, [id], { ...operation, signal: NEVER });

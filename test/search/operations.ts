@@ -108,7 +108,7 @@ export const OPERATIONS: Readonly<
   async restart(window, topology) {
     const nodes = someNodes(window, topology);
     // Users are asked before they lose the only copy of their data. Here the answer is no.
-    const [loss] = await lossByRestarting(window.app.monitor, nodes);
+    const [loss] = (await lossByRestarting(window.app.monitor, nodes)).warnings;
     if (loss) throw new Failure(loss);
     window.takes(nodes);
     return act(window, 'restart', topology, nodes);

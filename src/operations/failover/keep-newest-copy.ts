@@ -87,7 +87,7 @@ export async function promoteBeforeStart(
 /**
  * Runs before a server restarts. A master without persistence would come back empty, and its replicas would copy that,
  * so it fails over first.
- * @param acceptsLoss whether the user has agreed to lose what {@link lossByRestarting} names
+ * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link lossByRestarting})
  * @returns a remark about the failover; undefined when none was needed
  * @throws Failure when it cannot fail over, has partly migrated slots, or holds the only copy of its shard's data; the
  *   server must not be restarted then. Cancelled
@@ -96,7 +96,7 @@ export async function handOverBeforeRestart(
   monitor: EngineMonitor,
   nodeId: string,
   operation: OperationContext,
-  acceptsLoss: boolean,
+  mayLoseData: boolean,
 ): Promise<Text | undefined> {
   const before = monitor.store.findNode(nodeId);
   if (!before) return undefined;
@@ -105,9 +105,9 @@ export async function handOverBeforeRestart(
   // Since the user was asked, the node may have received its first keys or lost its last replica.
   if (
     found &&
-    !acceptsLoss &&
+    !mayLoseData &&
     persistence === 'none' &&
-    (await lossByRestarting(monitor, [found.node])).length > 0
+    (await lossByRestarting(monitor, [found.node])).nodeIds.length > 0
   )
     throw new Failure(text('{0} was not restarted: only its memory holds the data', found.node.name), {
       next: text('To restart it anyway, choose Restart Node and confirm the loss.'),
@@ -132,20 +132,32 @@ export async function lossByStopping(
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
-  return lossInShards(monitor, nodes, () => true);
+  return describeLoss(await lossInShards(monitor, nodes, () => true));
 }
 
 /**
  * What would be lost if these nodes were restarted: the memory of servers that have neither persistence nor replicas.
  * Other nodes fail over first or are not restarted ({@link handOverBeforeRestart}).
- * @returns one sentence for each kind of loss
+ * @returns one warning for each kind of loss, and the ids of those among `nodes` whose restart causes it
  * @throws Failure, Cancelled
  */
 export async function lossByRestarting(
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
-): Promise<Text[]> {
-  return lossInShards(monitor, nodes, (family) => family.length === 1);
+): Promise<{ readonly warnings: Text[]; readonly nodeIds: string[] }> {
+  const loss = await lossInShards(monitor, nodes, (family) => family.length === 1);
+  const containers = new Set([...loss.holders, ...loss.silent].map(({ container }) => container.id));
+  return {
+    warnings: describeLoss(loss),
+    nodeIds: nodes.filter(({ container }) => containers.has(container.id)).map(({ id }) => id),
+  };
+}
+
+/** For each shard whose data is at risk, the node that has the most of it. */
+interface Loss {
+  readonly holders: readonly NodeSnapshot[];
+  /** These do not respond, so they may have no keys at all. */
+  readonly silent: readonly NodeSnapshot[];
 }
 
 /** @param counts whether a shard with these data nodes is considered */
@@ -153,7 +165,7 @@ async function lossInShards(
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
   counts: (family: readonly NodeSnapshot[]) => boolean,
-): Promise<Text[]> {
+): Promise<Loss> {
   const containers = new Set(nodes.map(({ container }) => container.id));
   const stops = ({ container }: NodeSnapshot) => containers.has(container.id);
   const [holders, silent]: [NodeSnapshot[], NodeSnapshot[]] = [[], []];
@@ -170,6 +182,10 @@ async function lossInShards(
       if (most) (hasKeys(most) ? holders : silent).push(most);
     }
   }
+  return { holders, silent };
+}
+
+function describeLoss({ holders, silent }: Loss): Text[] {
   const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
   const lost = text('Data that is only in memory will be lost: {0} (keys: {1})', named(holders), keys);
   const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', named(silent));

@@ -53,9 +53,9 @@ export async function confirmRestart(
   const nodes = chosen.map(({ node }) => node);
   const restartsAll = (container: string, servers: string) =>
     text('Restarting {0} restarts all servers in it: {1}', container, servers);
-  const losses = await withViewProgress(monitor.log, () => lossByRestarting(monitor, nodes));
-  await confirmSharedContainers(monitor, chosen, restartsAll, losses);
-  return { acceptsLoss: losses.length > 0 };
+  const { warnings, nodeIds } = await withViewProgress(monitor.log, () => lossByRestarting(monitor, nodes));
+  await confirmSharedContainers(monitor, chosen, restartsAll, warnings);
+  return { mayLoseData: nodeIds };
 }
 
 /** Does the same before nodes are killed. That their memory is lost is what the user wants. @throws Cancelled */

@@ -1,5 +1,11 @@
 import { env, ThemeIcon, window } from 'vscode';
-import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../../app/node-actions';
+import {
+  actOnNodes,
+  type ChosenNode,
+  NODE_ACTIONS,
+  type NodeActionName,
+  type RestartOptions,
+} from '../../app/node-actions';
 import { type Published, publishedAt } from '../../domain/addresses';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
@@ -16,18 +22,24 @@ import { withViewProgress } from './progress';
 /**
  * Creates a command that performs an action on the containers of the chosen nodes.
  * @param which the question if no node was chosen
- * @param confirm asks for confirmation where the action has effects that the user may not expect
+ * @param confirm asks for confirmation where the action has effects that the user may not expect, and returns
+ *   what the user has agreed to
  */
 function nodeCommand(
   name: NodeActionName,
   which: Text,
-  confirm?: (monitor: EngineMonitor, chosen: readonly ChosenNode[]) => Promise<void>,
+  confirm?: (
+    monitor: EngineMonitor,
+    chosen: readonly ChosenNode[],
+  ) => Promise<RestartOptions> | Promise<void>,
 ): Command {
   return async (from, args) => {
     const { context, chosen } = await pickNodes(from, args, which, NODE_ACTIONS[name].able);
-    await confirm?.(context.monitor, chosen);
+    const agreed = (await confirm?.(context.monitor, chosen)) ?? {};
     showRemarks(
-      await withViewProgress(context.log, (operation) => actOnNodes(context, name, chosen, operation)),
+      await withViewProgress(context.log, (operation) =>
+        actOnNodes(context, name, chosen, operation, agreed),
+      ),
     );
   };
 }
@@ -41,20 +53,7 @@ export const startCommand = nodeCommand('start', text('Select a node to start'))
 
 export const stopCommand = nodeCommand('stop', text('Select a node to stop'), confirmStop);
 
-export const restartCommand: Command = async (from, args) => {
-  const { context, chosen } = await pickNodes(
-    from,
-    args,
-    text('Select a node to restart'),
-    NODE_ACTIONS.restart.able,
-  );
-  const agreed = await confirmRestart(context.monitor, chosen);
-  showRemarks(
-    await withViewProgress(context.log, (operation) =>
-      actOnNodes(context, 'restart', chosen, operation, agreed),
-    ),
-  );
-};
+export const restartCommand = nodeCommand('restart', text('Select a node to restart'), confirmRestart);
 
 export const pauseCommand = nodeCommand('pause', text('Select a node to pause'), (monitor, chosen) =>
   confirmSharedContainers(monitor, chosen, (container, servers) =>

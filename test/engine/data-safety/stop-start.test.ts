@@ -10,7 +10,7 @@ import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/ope
 import { onServers } from '../core';
 import { work } from '../create/bed';
 import { fillSlot } from '../failover/fill-slot';
-import { firstSlots } from '../migration/ground';
+import { firstSlots, master as nthMaster } from '../migration/ground';
 import { layGround } from './ground';
 import { headOf, replicasOf } from './shards';
 
@@ -173,7 +173,7 @@ test.each(['the lock is lost', 'the user cancels'])(
 
 test('a user who restarts a master without persistence or replicas is told what is lost', async () => {
   const loss = async (t: TopologySnapshot) =>
-    (await lossByRestarting(bed.monitor, t.nodes)).map((said) => render(said));
+    (await lossByRestarting(bed.monitor, t.nodes)).warnings.map((said) => render(said));
   const replicated = await create('replication', 'redis:8.0', { persistence: 'none' });
   await put(headOf(replicated), 100);
   expect(await loss(replicated)).toEqual([]);
@@ -189,14 +189,19 @@ test('a user who restarts a master without persistence or replicas is told what 
 
 test('a master without persistence or replicas that gets its first keys after the user was asked keeps them', async () => {
   const t = await create('cluster', 'redis:8.0', { persistence: 'none', replicasPerMaster: 0 });
-  const late = headOf(t);
-  const ids = [...t.nodes.filter(({ id }) => id !== late.id).slice(0, 1), late].map(({ id }) => id);
-  expect(await lossByRestarting(bed.monitor, t.nodes)).toEqual([]);
+  const [early, late] = [nthMaster(t, 0), nthMaster(t, 1)];
+  await fillSlot(bed, early, firstSlots(early, 1)[0] ?? 0, 100);
+  const { nodeIds: mayLoseData } = await lossByRestarting(bed.monitor, [early, late]);
+  expect(mayLoseData).toEqual([early.id]);
   await fillSlot(bed, late, firstSlots(late, 1)[0] ?? 0, 100);
 
-  await expect(restartNodes(bed.monitor, ids, work())).rejects.toThrow(`${late.name} was not restarted`);
+  // Agreeing to lose the keys of one node does not extend to another.
+  await expect(restartNodes(bed.monitor, [early.id, late.id], work(), { mayLoseData })).rejects.toThrow(
+    `${late.name} was not restarted`,
+  );
+  expect(await bed.run(early, 'DBSIZE')).toBe(0);
   expect(await bed.run(late, 'DBSIZE')).toBe(100);
 
-  await restartNodes(bed.monitor, [late.id], work(), { acceptsLoss: true });
+  await restartNodes(bed.monitor, [late.id], work(), { mayLoseData: [late.id] });
   await expect.poll(() => bed.run(late, 'DBSIZE')).toBe(0);
 });

@@ -160,28 +160,50 @@ async function depart(
     topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf),
     operation,
   );
-  await afterRemoval(topology.id, plan.node, async () => {
-    if (plan.quorum !== undefined) {
-      const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
-      await setQuorum(sentinels, topology.name, plan.quorum);
-    }
-    // A node that was already unresponsive would fail checks that are not about it.
-    if (!remaining.nodes.every((n) => observedRole(n) !== undefined)) return;
-    operation.step(text('Checking the remaining nodes'));
-    assertChecks(await checkTopology(remaining, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
-  });
+  // From here on the node is gone, so errors must not suggest removing it again.
+  if (plan.quorum !== undefined) await lowerQuorum(monitor, remaining, plan.node, plan.quorum);
+  await checkRemaining(monitor, remaining, plan.node, operation);
 }
 
-/** Runs the steps that follow a removal. If they fail, the node is still gone, so there is nothing to retry. */
-async function afterRemoval(topologyId: string, node: NodeRef, steps: () => Promise<void>): Promise<void> {
+async function lowerQuorum(
+  monitor: EngineMonitor,
+  remaining: TopologySnapshot,
+  removed: NodeRef,
+  quorum: number,
+): Promise<void> {
   try {
-    await steps();
+    const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
+    await setQuorum(sentinels, remaining.name, quorum);
   } catch (error) {
-    throw new Failure(text('{0} was removed, but the remaining nodes have a problem', node.name), {
+    throw new Failure(
+      text('{0} was removed, but the quorum was not changed on every sentinel', removed.name),
+      {
+        why: errorMessage(error),
+        next: text('Run "{0}" on each sentinel.', `SENTINEL SET ${remaining.name} quorum ${quorum}`),
+        remedies: ['showLog'],
+        cause: error,
+      },
+    );
+  }
+}
+
+async function checkRemaining(
+  monitor: EngineMonitor,
+  remaining: TopologySnapshot,
+  removed: NodeRef,
+  operation: OperationContext,
+): Promise<void> {
+  // A node that was already unresponsive would fail checks that are not about it.
+  if (!remaining.nodes.every((n) => observedRole(n) !== undefined)) return;
+  operation.step(text('Checking the remaining nodes'));
+  try {
+    assertChecks(await checkTopology(remaining, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
+  } catch (error) {
+    throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
       why: errorMessage(error),
       next: text('The dashboard shows what is wrong.'),
       remedies: ['openDashboard', 'showLog'],
-      about: topologyId,
+      about: remaining.id,
       cause: error,
     });
   }

@@ -130,3 +130,22 @@ test('a removal is reported as done even if another node dies before the final c
   );
   expect(bed.get(t.id).nodes.map(({ name }) => name)).not.toContain(gone.name);
 });
+
+test('if a sentinel refuses the new quorum after a removal, the error gives the command that sets it', async () => {
+  const t = await bed.create(await bed.spec('sentinel', 'redis:8.0', { sentinels: 4, quorum: 3 }));
+  const [gone, refusing] = t.nodes.filter((n) => n.intended === 'sentinel');
+  if (!gone || !refusing) throw new Error('two sentinels');
+  const recorded = work();
+  const operation = {
+    ...recorded,
+    async proveLock() {
+      if (recorded.steps.at(-1)?.endsWith('rediscovers the other nodes'))
+        await bed.run(refusing, 'ACL', 'SETUSER', 'default', '-sentinel|set');
+    },
+  };
+  await expect(removeNode(bed.monitor, migrations, t.id, gone.id, 'leave', operation)).rejects.toMatchObject({
+    message: expect.stringContaining(`${gone.name} was removed, but the quorum`),
+    next: { args: [`SENTINEL SET ${t.name} quorum 2`] },
+  });
+  await removeTopology(bed.monitor, t.id, work());
+});

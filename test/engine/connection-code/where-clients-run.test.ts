@@ -68,16 +68,17 @@ test.each(['redis:7.0', 'valkey/valkey:9.1'])(
         return String(said.split('\n').filter((line) => line === 'OK').length);
       },
     ];
+    // A different one in each round: a node that was just elected has to wait 80 s to be elected again.
+    const replicas = topology.nodes.filter((n) => observedRole(n) === 'replica');
     for (const [i, program] of programs.entries()) {
       const now = bed.get(id);
       const [from, to] = [master(now, i), master(now, (i + 1) % 3)];
       const moves = [moveOf(from, to, firstSlots(from, 400))];
-      const replica = now.nodes.find((n) => observedRole(n) === 'replica');
       const [right] = await Promise.all([
         program(),
         (async () => {
           await moveSlots(bed.monitor, new Migrations(), id, moves, { method: 'keyByKey' }, work());
-          await runFailover(bed.monitor, id, replica?.id, work());
+          await runFailover(bed.monitor, id, replicas[i]?.id, work());
         })(),
       ]);
       expect(right.trim()).toBe('16384');

@@ -95,14 +95,15 @@ export class Machine {
   }
 }
 
-/** How many machines the Swarm has that an engine manages; 0 if it manages none, or does not say so at once. */
+/** How many machines the Swarm has that an engine manages; 0 if it manages none, or does not respond. */
 export async function swarmSize(engine: Promise<Engine>): Promise<number> {
   const ask = async (signal: AbortSignal): Promise<SwarmInfo> => readInfo(await engine, signal);
   const info = await within(SIZE_WITHIN_MS, undefined, ask).catch(() => undefined);
   return info?.Swarm?.Nodes ?? 0;
 }
 
-const SIZE_WITHIN_MS = 1000;
+/** Includes connecting, which can take seconds over SSH or on a busy machine. */
+const SIZE_WITHIN_MS = 20_000;
 
 /** The published type declares no options, but the implementation accepts them. */
 const readInfo = ({ docker }: Engine, abortSignal: AbortSignal): Promise<SwarmInfo> =>

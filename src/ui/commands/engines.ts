@@ -17,29 +17,26 @@ import { t } from '../localize';
 import { settings } from '../settings';
 import { selectedFirst, selectedRow } from '../tree/selection';
 import { withViewProgress } from './progress';
-import { quickPick } from './quick-pick';
+import { growingQuickPick, quickPick } from './quick-pick';
 
 /** Asks for the Docker engine: a context of the docker command, or an address. Changing the setting reconnects. */
 export const chooseContext: Command = async ({ monitor }) => {
   const now = settings.dockerContext();
   const mark = (value: string) => (value === now ? t('in use') : '');
-  const choices = async (): Promise<EngineChoice[]> => [
-    {
-      label: t('Use the docker CLI’s context'),
-      description: mark(''),
-      detail: t('DOCKER_HOST, DOCKER_CONTEXT, or the context selected with “docker context use”'),
-      value: '',
-    },
-    ...(await swarmChoice(monitor, mark)),
-    ...(await engineChoices(mark)),
-  ];
+  const cliContext: EngineChoice = {
+    label: t('Use the docker CLI’s context'),
+    description: mark(''),
+    detail: t('DOCKER_HOST, DOCKER_CONTEXT, or the context selected with “docker context use”'),
+    value: '',
+  };
+  const engines = await engineChoices(mark);
   const title = t('Use Docker Context');
-  const chosen = await window.showQuickPick(choices(), {
-    title,
-    placeHolder: t('Select the Docker engine for your topologies'),
-    matchOnDetail: true,
-  });
-  if (!chosen) throw new Cancelled();
+  // The engine in use may be slow or gone, which is often why the user is here, so the list does not wait for it.
+  const chosen = await growingQuickPick(
+    [cliContext, ...engines],
+    swarmChoice(monitor, mark).then((swarm) => [cliContext, ...swarm, ...engines]),
+    { title, placeHolder: t('Select the Docker engine for your topologies'), matchOnDetail: true },
+  );
   await settings.setDockerContext(chosen.value ?? (await askForAddress(title, now)));
 };
 

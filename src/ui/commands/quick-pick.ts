@@ -14,3 +14,39 @@ export async function quickPick<T extends QuickPickItem>(
   if (!picked) throw new Cancelled();
   return picked;
 }
+
+/**
+ * Like {@link quickPick}, but usable before all items are known.
+ * @param all replaces `first` when it arrives; the highlighted item stays highlighted if it is among them
+ * @throws Cancelled, and the error of `all` if the list is still open
+ */
+export async function growingQuickPick<T extends QuickPickItem>(
+  first: readonly T[],
+  all: Promise<readonly T[]>,
+  { title, placeHolder, matchOnDetail = false }: QuickPickOptions,
+): Promise<T> {
+  const input = window.createQuickPick<T>();
+  input.title = title;
+  input.placeholder = placeHolder;
+  input.matchOnDetail = matchOnDetail;
+  input.ignoreFocusOut = true;
+  input.items = first;
+  input.busy = true;
+  const fillIn = (items: readonly T[]) => {
+    const { activeItems } = input;
+    input.items = items;
+    input.activeItems = activeItems;
+    input.busy = false;
+  };
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      input.onDidAccept(() => input.selectedItems[0] && resolve(input.selectedItems[0]));
+      input.onDidHide(() => reject(new Cancelled()));
+      input.show();
+      // VS Code ignores changes to an input that has been disposed.
+      all.then(fillIn, reject);
+    });
+  } finally {
+    input.dispose();
+  }
+}

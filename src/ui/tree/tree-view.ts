@@ -7,6 +7,9 @@ import { t } from '../localize';
 import { selectRow } from './selection';
 import { TopologyTree } from './topology-tree';
 
+/** VS Code silently drops a `reveal` that a refresh overtakes, and a failover causes several refreshes in a row. */
+const REVEAL_ATTEMPTS = 5;
+
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyView implements Disposable {
   readonly tree: TopologyTree;
@@ -26,7 +29,7 @@ export class TopologyView implements Disposable {
     this.#parts = Disposable.from(
       this.#view,
       this.tree,
-      this.tree.onDidBecomeParents((ids) => this.#keepSelected(ids)),
+      this.tree.onDidBecomeParents((ids) => void this.#keepSelected(ids)),
       this.#view.onDidChangeSelection(({ selection: [row] }) => selectRow(row)),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
@@ -44,11 +47,14 @@ export class TopologyView implements Disposable {
   }
 
   /** Selects the selected row again if it is one of those that VS Code is about to replace. */
-  #keepSelected(replaced: readonly string[]): void {
+  async #keepSelected(replaced: readonly string[]): Promise<void> {
     const [id, ...others] = this.#view.selection;
     if (id === undefined || others.length > 0 || !replaced.includes(id)) return;
-    // The row may have been removed meanwhile.
-    this.reveal(id).catch((error: unknown) => this.log.debug(`row ${id}: ${errorMessage(error)}`));
+    for (let attempt = 0; attempt < REVEAL_ATTEMPTS; attempt++) {
+      // The row may have been removed meanwhile.
+      await this.reveal(id).catch((error: unknown) => this.log.debug(`row ${id}: ${errorMessage(error)}`));
+      if (this.#view.selection.length > 0) return;
+    }
   }
 
   dispose(): void {

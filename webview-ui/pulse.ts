@@ -21,6 +21,9 @@ const OUTAGE_MS = 30_000;
 const POINTS = { [USUAL_MS]: 150, [OUTAGE_MS]: 30 } as const;
 type Span = keyof typeof POINTS;
 
+/** The time between two samples of the largest topologies, ms. */
+const LONGEST_ROUND_MS = 2000;
+
 /** Shards beyond this number are drawn as one layer, because nobody could tell them apart. */
 const MOST_LAYERS = 8;
 
@@ -127,10 +130,14 @@ function commandsOf(nodeIds: readonly string[], history: LagHistory, end: number
     });
   }
   const means = sums.map((sum, i) => (counts[i] ? sum / (counts[i] ?? 1) : Number.NaN));
-  // Large topologies are asked less than once a second. A point between two rounds is not a gap.
-  return means.map((mean, i) =>
-    asked.has(i) ? mean : ((means[i - 1] ?? mean) + (means[i + 1] ?? mean)) / 2,
-  );
+  // Large topologies are asked less than once a second. The points between two rounds are not a gap.
+  const rounds = [...asked].filter((point) => point < points).sort((a, b) => a - b);
+  for (const [i, before] of rounds.entries()) {
+    const after = rounds[i + 1] ?? before;
+    if ((after - before - 1) * step > LONGEST_ROUND_MS) continue;
+    means.fill(((means[before] ?? Number.NaN) + (means[after] ?? Number.NaN)) / 2, before + 1, after);
+  }
+  return means;
 }
 
 /** The sum of the known values; NaN if there are none. */

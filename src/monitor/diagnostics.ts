@@ -13,6 +13,7 @@ import type { TopologySnapshot } from '../domain/snapshot';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
 import { gatherEvidence } from './collect-evidence';
+import { roundMs } from './polling';
 import type { Store } from './store';
 
 /** The parts of an engine monitor that diagnostics need. */
@@ -54,6 +55,8 @@ interface TopologyDiagnostics {
   mark: string;
   gathering: Promise<void> | undefined;
   since: FirstSeen;
+  /** The snapshot that was evaluated last. */
+  judged: TopologySnapshot | undefined;
   judgedAt: number;
   findings: readonly Finding[];
 }
@@ -113,7 +116,7 @@ export class Diagnostics {
         this.#forgetOld(topology.id);
         continue;
       }
-      const { gatheredAt, mark, gathering } = this.#case(topology.id);
+      const { gatheredAt, mark, gathering, judged, judgedAt } = this.#case(topology.id);
       const age = now() - gatheredAt;
       const changed = age > SOONEST_MS && mark !== evidenceFingerprint(topology);
       if (!gathering && (age > GATHER_MS || changed)) {
@@ -121,7 +124,10 @@ export class Diagnostics {
           this.#source.log.debug(`evidence of ${topology.name}: ${errorMessage(error)}`),
         );
       }
-      this.#judge(topology.id);
+      // Large topologies are polled less often than every tick, and are the most expensive to evaluate.
+      const isDue =
+        topology !== judged || now() - judgedAt >= roundMs(JUDGE_MS, topology.nodes.length) - JUDGE_MS / 2;
+      if (isDue) this.#judge(topology.id);
     }
   }
 
@@ -134,6 +140,7 @@ export class Diagnostics {
       mark: '',
       gathering: undefined,
       since: new Map(),
+      judged: undefined,
       judgedAt: 0,
       findings: NONE,
     };
@@ -157,11 +164,12 @@ export class Diagnostics {
     const now = this.#source.now();
     const since = now - at.judgedAt > BREAK_MS ? new Map() : at.since;
     const rules = this.#isMoving(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
-    const judged = evaluateRules(this.#withEvidence(topology), since, now, rules);
-    at.since = judged.since;
+    const evaluation = evaluateRules(this.#withEvidence(topology), since, now, rules);
+    at.since = evaluation.since;
+    at.judged = topology;
     at.judgedAt = now;
-    if (deepEqual(judged.findings, at.findings)) return;
-    at.findings = judged.findings;
+    if (deepEqual(evaluation.findings, at.findings)) return;
+    at.findings = evaluation.findings;
     this.#changed.emit(id);
   }
 

@@ -114,12 +114,12 @@ export class Polling {
 }
 
 /**
- * The time between two rounds, ms. An answer costs about 1.2 ms of processor time, so above 60 nodes the interval grows
- * with their number; the goal is a tenth of a core. It stops growing at 100 nodes, because the charts need a sample
- * every two seconds.
+ * The time between two rounds, ms. An answer costs 1.2 to 1.8 ms of processor time, depending on the machine, so above
+ * 50 nodes the interval grows with their number; the goal is a tenth of a core. It stops growing at 100 nodes, because
+ * the charts need a sample every two seconds.
  */
 export const roundMs = (intervalMs: number, nodes: number): number =>
-  (intervalMs * Math.min(Math.max(nodes, 60), 100)) / 60;
+  (intervalMs * Math.min(Math.max(nodes, 50), 100)) / 50;
 
 /**
  * Reuses parts of the previous answer: the time since when a node has been unreachable, and its view of the cluster as

@@ -30,9 +30,9 @@ test('a node that still does not answer has not done so since it began', () => {
   expect(following(silent(9), data())).toEqual(silent(9));
 });
 
-test('rounds take longer above 60 nodes, but usually less than the two seconds of a point in the charts', () => {
-  expect([0, 6, 60, 90, 100, 1000].map((nodes) => Math.round(roundMs(1000, nodes)))).toEqual([
-    1000, 1000, 1000, 1500, 1667, 1667,
+test('rounds take longer above 50 nodes, up to the two seconds of a point in the charts', () => {
+  expect([0, 6, 50, 75, 100, 1000].map((nodes) => Math.round(roundMs(1000, nodes)))).toEqual([
+    1000, 1000, 1000, 1500, 2000, 2000,
   ]);
   expect(roundMs(250, 6)).toBe(250);
 });

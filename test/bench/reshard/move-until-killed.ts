@@ -6,7 +6,7 @@ import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 
-/** A mover that will be killed: moves the slots given as its second argument, and says when it begins. */
+/** A mover that will be killed: moves the slots given as its second argument, and says when the first have moved. */
 async function main(): Promise<void> {
   const [id = '', moves = '[]'] = process.argv.slice(2);
   const monitor = new EngineMonitor({
@@ -14,9 +14,11 @@ async function main(): Promise<void> {
     log: silentLog,
   });
   await monitor.refresh();
-  const step = () => process.stdout.write('moving\n');
-  const work = { signal: new AbortController().signal, step };
-  await moveSlots(monitor, new Migrations(), id, JSON.parse(moves) as Move[], { method: 'keyByKey' }, work);
+  const migrations = new Migrations();
+  // Not at the first step: on a busy machine, the preparations take so long that most kills would hit them.
+  migrations.onChange(() => migrations.of(id)?.slotsDone && process.stdout.write('moving\n'));
+  const work = { signal: new AbortController().signal, step() {} };
+  await moveSlots(monitor, migrations, id, JSON.parse(moves) as Move[], { method: 'keyByKey' }, work);
   monitor.dispose();
 }
 

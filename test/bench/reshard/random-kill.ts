@@ -20,7 +20,7 @@ export interface KillRounds {
   readonly seed: number;
   /** How many slots a mover is given. */
   readonly slots: number;
-  /** It is killed within this after it began, ms. */
+  /** It is killed within this time after its first slots have moved, ms. */
   readonly withinMs: number;
   /** As they were filled. */
   readonly keysPerSlot: number;
@@ -85,7 +85,7 @@ function randomMove(topology: TopologySnapshot, slots: number, random: () => num
   return { from: from.id, to: to.id, slots: rangesOf(from.slots.slice(first, first + slots)) };
 }
 
-/** Runs a mover in a process of its own and kills it some time after it began. */
+/** Runs a mover in a process of its own and kills it some time after its first slots have moved. */
 async function moveUntilKilled(id: string, move: Move, afterMs: number): Promise<void> {
   const script = join(__dirname, 'move-until-killed.ts');
   const child = spawn(process.execPath, ['--import', 'tsx', script, id, JSON.stringify([move])], {

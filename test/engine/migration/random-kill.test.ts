@@ -40,5 +40,5 @@ test.each([
     expect(after && (await client.lost(bed.monitor, after))).toBe(0);
     await removeTopology(bed.monitor, t.id, work());
   },
-  300_000,
+  600_000,
 );

@@ -1,6 +1,7 @@
+import { slotsInBoth } from '../slots/slot-ranges';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { masterOf, observedRole, selfPeer } from '../topology';
+import { masterOf, observedRole, ownSlots, selfPeer } from '../topology';
 
 /** A master that reports an open slot, and which node it names as the other end. */
 interface OpenEnd {
@@ -52,6 +53,20 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
     .map(([slot, ends]) => ({ slot, owner: ownerOf(slot, masters)?.id, ...ends }));
 }
 
+/**
+ * Masters that import slots but have not heard yet that they were replaced: another master claims slots of theirs with
+ * a higher epoch. A restarted master reads its open slots from nodes.conf. It is about to become a replica, which would
+ * discard any keys sent to it.
+ */
+export function replacedImporters(snapshot: TopologySnapshot): NodeSnapshot[] {
+  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
+    epochOf(other) > epochOf(node) && slotsInBoth(ownSlots(other), ownSlots(node)).length > 0;
+  return masters
+    .filter((node) => viewOf(node)?.open.some(({ kind }) => kind === 'importing'))
+    .filter((node) => masters.some((other) => replaces(other, node)));
+}
+
 /** The master behind a cluster id: the node itself or, after a failover, the master that it now follows. */
 function masterById(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
   const itself = snapshot.nodes.find((n) => viewOf(n)?.myId === clusterId);
@@ -83,9 +98,10 @@ function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string
 
 function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
   const claims = (n: NodeSnapshot) => selfPeer(n)?.slots.some(([a, b]) => a <= slot && slot <= b);
-  const epoch = (n: NodeSnapshot) => selfPeer(n)?.configEpoch ?? 0;
-  return masters.filter(claims).sort((a, b) => epoch(b) - epoch(a))[0];
+  return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
 }
+
+const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
 
 const viewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
   answer.kind === 'data' ? answer.cluster : undefined;
@@ -100,7 +116,7 @@ const viewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
 export type Closing =
   | { readonly kind: 'forward'; readonly slot: number; readonly from: string; readonly to: string }
   | { readonly kind: 'settle'; readonly slot: number; readonly owner: string; readonly ends: readonly End[] }
-  | { readonly kind: 'stuck'; readonly slot: number; readonly why: Text };
+  | { readonly kind: 'stuck'; readonly slot: number; readonly why: Text; readonly next: Text };
 
 interface End {
   /** Snapshot id. */
@@ -134,6 +150,9 @@ export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): C
       : stuck(
           slot,
           text('{0} and {1} both import slot {2}', nameOf(snapshot, to), names(snapshot, others), slot),
+          text(
+            'In the dashboard, choose Repair… on the finding about these slots. It collects their keys on one master.',
+          ),
         );
   }
   if (wanted && to === undefined && isThere(snapshot, wanted.peerId))
@@ -141,7 +160,11 @@ export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): C
   return { kind: 'settle', slot, owner, ends };
 }
 
-const stuck = (slot: number, why: Text): Closing => ({ kind: 'stuck', slot, why });
+const stuck = (
+  slot: number,
+  why: Text,
+  next = text('Start the stopped nodes or promote their replicas, then try again.'),
+): Closing => ({ kind: 'stuck', slot, why, next });
 
 const receiver = (receivers: readonly string[], wanted: string | undefined) =>
   receivers.find((id) => id === wanted) ?? receivers[0];

@@ -3,13 +3,19 @@ import { errorMessage, Failure } from '../../domain/failure';
 import { CallSize, type CountedSlot, GENTLE } from '../../domain/migration/migration-method';
 import type { MigrationResult } from '../../domain/migration/migration-progress';
 import type { Move } from '../../domain/migration/moves';
-import { type Closing, planClosing, unfinishedSlots } from '../../domain/migration/open-migration';
-import { LockLost, type OperationContext } from '../../domain/operation-context';
+import {
+  type Closing,
+  planClosing,
+  replacedImporters,
+  unfinishedSlots,
+} from '../../domain/migration/open-migration';
+import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
 import { rangesOf } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ServerError } from '../../redis/reply';
+import { NotYet, waitUntil } from '../wait';
 import { demandOneDatabase, listKeys, moveKeyByKey, type SlotTransfer } from './key-by-key';
 import { askedNow, type MigrationContext, migrate } from './migrate';
 import { MigrateConnections } from './migrate-connections';
@@ -52,7 +58,7 @@ async function closeOpenSlots(
   closeWays: CloseWays,
   operation: OperationContext,
 ): Promise<MigrationResult> {
-  const topology = await askedNow(monitor, topologyId);
+  const topology = await withCurrentRoles(monitor, topologyId, operation.signal);
   const closings = closingsOf(topology);
   const slots = openIn(closings);
   operation.step(text('{0}: {1} open slots of {2}', what, slots, topology.name));
@@ -74,7 +80,8 @@ async function closeOpenSlots(
     await close(closings, ways);
     let silent: string[] = [];
     for (let look = 0, quiet = 0; look < MOST_LOOKS && !migration.control.signal.aborted; look++) {
-      const now = await askedNow(monitor, topologyId);
+      // Not cancellable: the loop ends by itself, and returns what has been done.
+      const now = await withCurrentRoles(monitor, topologyId, NEVER);
       const found = closingsOf(now);
       silent = silentIn(now);
       if (openIn(found) > 0) {
@@ -88,6 +95,29 @@ async function closeOpenSlots(
     for (const name of silent)
       migration.counter.remark(text('{0} is not responding: it may have open slots', name));
     return longestMs;
+  });
+}
+
+/** A restarted master usually hears of its replacement within a second. ms */
+const HEARD_MS = 15_000;
+
+/** Queries the topology until no importing master is about to step down. @throws Failure, Cancelled */
+function withCurrentRoles(
+  monitor: EngineMonitor,
+  topologyId: string,
+  signal: AbortSignal,
+): Promise<TopologySnapshot> {
+  const look = async () => {
+    const topology = await askedNow(monitor, topologyId);
+    const [replaced] = replacedImporters(topology);
+    return replaced
+      ? new NotYet(`${replaced.name} claims slots that another master has taken over`)
+      : topology;
+  };
+  return waitUntil(text('waiting for a replaced master to step down'), look, {
+    signal,
+    timeoutMs: HEARD_MS,
+    everyMs: 100,
   });
 }
 
@@ -124,7 +154,7 @@ function demandNoneStuck({ stuck }: Closings, topology: TopologySnapshot): void 
   throw new Failure(
     text('{0} open slots of {1} cannot be closed: {2}', stuck.length, topology.name, first.why),
     {
-      next: text('Start the stopped nodes or promote their replicas, then try again.'),
+      next: first.next,
       remedies: ['retry', 'openDashboard'],
     },
   );

@@ -12,15 +12,36 @@ import { Migrations } from '../../../src/operations/migration/running-migrations
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { fill } from '../../bench/reshard/slot-data';
 import { onServers } from '../core';
-import { Bed, work } from '../create/bed';
+import { Bed, node, work } from '../create/bed';
+import { Mender } from '../repair/mend';
 import { firstSlots, harm, leave, master, moveOf, seen, UNHARMED } from './ground';
 
 const bed = new Bed();
-afterAll(() => bed.dispose());
+const mender = new Mender(bed.monitor);
+afterAll(() => {
+  mender.dispose();
+  return bed.dispose();
+});
 
 const KEYS = 4;
 /** Keys of the slots that are open at a time. */
 const UNDER_WAY = SWIFT.batches * SLOTS_AT_ONCE * KEYS;
+
+/**
+ * Finishes a migration whose target was replaced and is back. Valkey 8 lets the target stay master for slots that its
+ * replica had not heard of. Both then import the open slots, and the error points to the repair.
+ */
+async function finishOrRepair(id: string, image: string): Promise<void> {
+  try {
+    expect((await finishMigration(bed.monitor, new Migrations(), id, work())).outcome).toBe('done');
+  } catch (error) {
+    if (image !== 'valkey/valkey:8.1' || !(error instanceof Failure) || !error.next) throw error;
+    expect(render(error.next), error.message).toContain('Repair…');
+    const remedy = (await mender.wrong(id)).find(({ rule }) => rule === 'open-slots')?.remedy;
+    if (remedy?.kind !== 'action') throw new Error(`no repair is offered: ${JSON.stringify(remedy)}`);
+    await mender.mend(id, remedy.repair);
+  }
+}
 
 onServers('redis:8.0', (image) => {
   test('open slots are seen, and finished or given back, whatever state they were left in', async () => {
@@ -91,8 +112,7 @@ onServers('redis:8.0', (image) => {
     await bed.see(t.id, 'the replica took over', 30_000, ({ nodes }) =>
       nodes.some((n) => n.id !== to.id && n.shard === to.shard && observedRole(n) === 'master'),
     );
-    const finish = async () =>
-      expect((await finishMigration(bed.monitor, new Migrations(), t.id, work())).outcome).toBe('done');
+    const finish = () => finishOrRepair(t.id, image);
     const startTarget = () => startNodes(bed.monitor, [to.id], work());
     // Nor does it know of slots that the target took over in its last moment. If there are any, the cluster is down until
     // the target is back.
@@ -116,6 +136,33 @@ onServers('redis:8.0', (image) => {
     expect(open).toBe(0);
     // Replication is asynchronous: what had reached the target but not its replica is lost with it, as any write is.
     expect(missing).toBeLessThanOrEqual(UNDER_WAY);
+    await removeTopology(bed.monitor, t.id, work());
+  });
+
+  test('no key is lost when a replaced target comes back with a slot that its replica had not heard of', async () => {
+    const t = await bed.create(await bed.spec('cluster', image));
+    await fill(bed.monitor, t, KEYS);
+    const [from, to] = [master(t, 0), master(t, 1)];
+    const heir = node(t, (n) => n.shard === to.shard && n.id !== to.id);
+    const slots = firstSlots(from, 5);
+    await leave(bed.monitor, t.id, slots, from, to);
+    const given = String(slots[3]);
+    await bed.monitor.askAll(t.id);
+    await bed.see(t.id, 'everything is replicated, and the source has given the slot up', 20_000, (now) => {
+      const offsets = now.nodes
+        .filter(({ shard }) => shard === to.shard)
+        .map(({ answer }) => answer.kind === 'data' && answer.replication.offset);
+      return new Set(offsets).size === 1 && !firstSlots(master(now, 0), 5).includes(Number(given));
+    });
+    await killNodes(bed.monitor, [to.id], work());
+    await bed.run(heir, 'CLUSTER', 'DELSLOTS', given);
+    await bed.run(heir, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await startNodes(bed.monitor, [to.id], work());
+    await bed.see(t.id, 'all nodes see the cluster work', 30_000, ({ nodes }) =>
+      nodes.every(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'ok'),
+    );
+    await finishOrRepair(t.id, image);
+    expect(await harm(bed, t.id, KEYS)).toEqual(UNHARMED);
     await removeTopology(bed.monitor, t.id, work());
   });
 });

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { chooseMethod, movesWholeSlots } from '../../../src/domain/migration/migration-method';
-import { planClosing, unfinishedSlots } from '../../../src/domain/migration/open-migration';
+import {
+  planClosing,
+  replacedImporters,
+  unfinishedSlots,
+} from '../../../src/domain/migration/open-migration';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { Answer, NodeSnapshot, OpenSlot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
@@ -35,6 +39,21 @@ function cluster(open: Partial<Record<'a' | 'b' | 'ra' | 'rb', OpenSlot[]>>, own
 
 const closing = (snapshot: ReturnType<typeof cluster>) =>
   unfinishedSlots(snapshot).map((slot) => planClosing(snapshot, slot));
+
+test('an importing master counts as replaced while it claims slots that another has taken over', () => {
+  const takenOver = { a: OWNERS.a ?? [], b: [], rb: OWNERS.b ?? [] };
+  const replaced = (ownersForB: typeof OWNERS, open = [importing(7, 'a')]) =>
+    replacedImporters(
+      topology('cluster', [
+        at(0, master(1, [], opened('a', [migrating(7, 'rb')], takenOver, {})), 0),
+        at(1, master(1, [], opened('b', open, ownersForB, {})), 1),
+        at(3, master(1, [], opened('rb', [importing(7, 'a')], takenOver, {})), 1),
+      ]),
+    ).map(({ id }) => id);
+  expect(replaced(OWNERS)).toEqual(['t/n1']);
+  expect(replaced(OWNERS, [])).toEqual([]);
+  expect(replaced(takenOver)).toEqual([]);
+});
 
 describe('an open slot', () => {
   test('that both ends know goes on to its target', () => {

@@ -118,6 +118,14 @@ export class ByHand {
     }
   }
 
+  /** Refreshes until every container has been examined. A refresh alone waits only 1.5 s for that. */
+  async discover(monitor = this.monitor): Promise<void> {
+    await monitor.refresh();
+    if (!monitor.discovery.busy) return;
+    await this.until('everything is examined', async () => !monitor.discovery.busy);
+    await monitor.refresh();
+  }
+
   /** The topologies that include a container created here. */
   topologies(monitor = this.monitor): TopologySnapshot[] {
     const isMine = (n: NodeSnapshot) => n.container.name.startsWith(this.prefix);

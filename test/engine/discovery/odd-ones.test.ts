@@ -101,8 +101,8 @@ beforeAll(async () => {
   await hand.until('it follows', async () =>
     /link_status:up/.test(await hand.cli('web-copy-1', 'INFO', 'replication')),
   );
-  await monitor.refresh();
-}, 90_000);
+  await hand.discover();
+}, 180_000);
 
 afterAll(() => hand.dispose(), 60_000);
 
@@ -150,7 +150,7 @@ test('a password that stands nowhere is asked for, once', CORE, async () => {
   alone('locked');
   expect([...hand.kept.values()]).toContain('never told');
   const other = hand.newLab();
-  await other.refresh();
+  await hand.discover(other);
   expect(hand.inShort(hand.of('locked', other))).toEqual(['locked master']);
 });
 
@@ -159,7 +159,7 @@ test('a password that was entered for one container is not told to the next one 
   await hand.run('locked', IMAGE);
   await lock();
   for (const one of [monitor, hand.newLab()]) {
-    await one.refresh();
+    await hand.discover(one);
     expect(hand.inShort(hand.of('locked', one))).toEqual(['locked auth']);
   }
 });
@@ -200,7 +200,7 @@ test('several servers in one container are nodes of their own', async () => {
   );
   monitor.attention('test', undefined);
   const other = hand.newLab();
-  await other.refresh();
+  await hand.discover(other);
   // A refresh waits only briefly for containers to be examined.
   other.attention('test', 'all');
   const third = ids.get(`${hand.name('many')}:7002`) ?? '';
@@ -256,9 +256,7 @@ test('another server of the host is not taken for part of a container in the hos
     return monitor.store.topologies.some(({ nodes }) => nodes.some(({ port }) => port === fifth));
   });
   // The port of its master is examined in the next round.
-  await monitor.refresh();
-  await hand.until('everything is examined', async () => !monitor.discovery.busy);
-  await monitor.refresh();
+  await hand.discover();
   expect(hand.inShort(hand.of('host-d'))).toEqual(['host-d replica', `127.0.0.1:${fourth} absent`]);
 });
 

@@ -79,7 +79,7 @@ beforeAll(async () => {
   await hand.docker('exec', hand.name('keyless'), 'rm', '/dev/shm/gone.key');
   await hand.until('it follows', async () => /link_status:up/.test(await cli('r', 'INFO', 'replication')));
   for (const name of ['strange', 'keyless']) await cli(name, 'CONFIG', 'RESETSTAT');
-  await monitor.refresh();
+  await hand.discover();
 }, 90_000);
 
 afterAll(() => hand.dispose(), 60_000);

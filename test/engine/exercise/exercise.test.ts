@@ -40,7 +40,7 @@ afterAll(async () => {
 }, 60_000);
 
 test('all three parts are found, and each fault is named', async () => {
-  await hand.monitor.refresh();
+  await hand.discover();
   const group = hand.of('master');
   expect(hand.inShort(group)).toEqual([
     'master master',

@@ -34,7 +34,7 @@ async function promoted(own: boolean) {
   await hand.docker('start', hand.name(master));
   const follow = ['--replicaof', await hand.ip(master), String(port)];
   await hand.run(replica, '--network', network, IMAGE, 'redis-server', '--port', String(other), ...follow);
-  await hand.monitor.refresh();
+  await hand.discover();
   const shown = async () => hand.inShort(hand.of(master)).sort().join();
   await hand.until('found', async () => {
     await hand.monitor.refresh();

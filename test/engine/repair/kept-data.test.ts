@@ -13,7 +13,7 @@ const mender = new Mender(hand.monitor);
 beforeAll(async () => {
   await hand.run('temporary', '--rm', IMAGE);
   await hand.until('it listens', async () => (await hand.cli('temporary', 'SET', 'k', 'v')) === 'OK');
-  await hand.monitor.refresh();
+  await hand.discover();
 }, 60_000);
 
 afterAll(async () => {

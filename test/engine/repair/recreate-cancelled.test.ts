@@ -26,7 +26,7 @@ beforeAll(async () => {
     return (await hand.cli('b', 'REPLICAOF', await hand.ip('a'), '6379')) === 'OK';
   });
   await hand.cli('a', 'SET', 'k', 'v');
-  await hand.monitor.refresh();
+  await hand.discover();
   hand.monitor.onEvent(({ action, containerName }: EngineEvent) => {
     if (['stop', 'rename', 'create', 'start', 'destroy'].includes(action) && isB(containerName))
       happened.push(action);

@@ -40,7 +40,7 @@ beforeAll(async () => {
   await hand.until('linked', async () =>
     /link_status:up/.test(await hand.cli('b', '-p', String(portOfB), 'INFO', 'replication')),
   );
-  await hand.monitor.refresh();
+  await hand.discover();
 }, 60_000);
 
 afterAll(async () => {

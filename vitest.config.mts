@@ -6,7 +6,8 @@ const builtInWorkers = 5;
 
 const engineTests = {
   include: ['test/engine/**/*.test.ts'],
-  testTimeout: 90_000,
+  // Only a guard against hanging: several files share the processor, so a test takes several times as long as alone.
+  testTimeout: 180_000,
   hookTimeout: 120_000,
   // vitest's own second is less than one request to a busy engine may take.
   expect: { poll: { timeout: 10_000 } },
@@ -37,6 +38,8 @@ export default defineConfig({
           include: ['test/unit/**/*.test.ts'],
           // A few wait for seconds by design, which vitest's own 5 s leave no room for on a busy machine.
           testTimeout: 60_000,
+          // By default, one core would be left idle.
+          maxWorkers: '100%',
           ...together,
         },
       },
@@ -56,8 +59,6 @@ export default defineConfig({
         test: {
           name: 'servers',
           ...engineTests,
-          // Only a guard against hanging: five files share the processor, so a test takes several times as long as alone.
-          testTimeout: 180_000,
           globalSetup: ['test/built-in/own-engine.ts'],
           fileParallelism: true,
           maxWorkers: builtInWorkers,

@@ -6,7 +6,10 @@ import { LAB_IMAGES } from '../lab/images';
 export const SERVERS = LAB_IMAGES;
 export type Server = (typeof SERVERS)[number];
 
-/** Options of tests that `npm test` runs. All others run only in `npm run test:all`. */
+/**
+ * Options of tests that `npm test` runs. All others run only in `npm run test:all`. Use it in the test file itself:
+ * `npm test` picks the files by their text (test/lab/vitest-run.mts).
+ */
 export const CORE = { tags: ['core'] };
 
 /** Options of tests that need what the built-in engine cannot do. */

@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { DefaultReporter, startVitest, type TestCase, type TestModule, type TestSuite } from 'vitest/node';
 import { isBuiltIn } from './built-in-engine';
 import { canInstallPackages } from './debian';
@@ -38,6 +40,15 @@ function choose(project: string, all: boolean, title: string | undefined): Choic
   return project === 'engine' && canInstallPackages() ? ON_DOCKER : EVERYTHING;
 }
 
+/**
+ * The files of a project that tag tests as core. Vitest would import every file to learn its tags, which takes more than
+ * a second each.
+ */
+const filesWithCore = (project: string): string[] =>
+  globSync(`test/${project}/**/*.test.ts`, { cwd: projectDir }).filter((file) =>
+    /\bCORE\b|\bonRows\b|@module-tag core/.test(readFileSync(join(projectDir, file), 'utf8')),
+  );
+
 /** Vitest's default output with the number of finished files and of all files. */
 class Progress extends DefaultReporter {
   #files = 0;
@@ -76,7 +87,8 @@ export async function runVitest(project: string, { filters, title, all }: TierOp
   const choice = choose(project, all, title);
   const withoutDocker = isBuiltIn() || project === 'built-in';
   const expressions = [choice.expression, withoutDocker ? '!docker' : ''].filter(Boolean);
-  const vitest = await startVitest([...filters], {
+  const paths = choice === CORE && filters.length === 0 ? filesWithCore(project) : [...filters];
+  const vitest = await startVitest(paths, {
     root: projectDir,
     run: true,
     project,

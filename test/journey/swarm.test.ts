@@ -17,6 +17,7 @@ journey(
     const { quickInput } = workbench;
     await workbench.runCommand('Redis Topology: Use Docker Context…');
     await quickInput.row('Swarm of machine-1').waitFor();
+    await workbench.page.locator('.quick-input-list .monaco-list-row.focused').waitFor();
     await picture('1-choose');
     await quickInput.choose('Swarm of machine-1');
     await workbench.page.locator('.part.sidebar .title-label', { hasText: 'Swarm' }).waitFor();

@@ -35,7 +35,8 @@ export async function growingQuickPick<T extends QuickPickItem>(
   const fillIn = (items: readonly T[]) => {
     const { activeItems } = input;
     input.items = items;
-    input.activeItems = activeItems;
+    // Empty until VS Code has reported the highlighted item. Setting that would leave nothing for Enter to choose.
+    if (activeItems.length > 0) input.activeItems = activeItems;
     input.busy = false;
   };
   try {

@@ -95,11 +95,14 @@ export class Machine {
   }
 }
 
-/** How many machines the Swarm has that an engine manages; 0 if it manages none, or does not respond. */
+/**
+ * The number of machines in the Swarm that an engine manages; 0 if it manages none.
+ * @throws if the engine does not respond
+ */
 export async function swarmSize(engine: Promise<Engine>): Promise<number> {
   const ask = async (signal: AbortSignal): Promise<SwarmInfo> => readInfo(await engine, signal);
-  const info = await within(SIZE_WITHIN_MS, undefined, ask).catch(() => undefined);
-  return info?.Swarm?.Nodes ?? 0;
+  const info = await within(SIZE_WITHIN_MS, undefined, ask);
+  return info.Swarm?.Nodes ?? 0;
 }
 
 /** Includes connecting, which can take seconds over SSH or on a busy machine. */

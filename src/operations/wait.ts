@@ -13,6 +13,8 @@ interface WaitOptions {
   readonly timeoutMs: number;
   /** Polling interval in ms; default 25 */
   readonly everyMs?: number;
+  /** What the user can do after a timeout. */
+  readonly next?: Text;
 }
 
 /**
@@ -33,6 +35,7 @@ export async function waitUntil<T>(
     if (Date.now() >= end) {
       throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(options.timeoutMs / 1000)), {
         why: found.because,
+        ...(options.next && { next: options.next }),
         remedies: ['retry', 'showLog'],
       });
     }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../domain/failure';
+import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { CallSize, type CountedSlot, GENTLE } from '../../domain/migration/migration-method';
 import type { MigrationResult } from '../../domain/migration/migration-progress';
 import type { Move } from '../../domain/migration/moves';
@@ -9,7 +9,7 @@ import {
   replacedImporters,
   unfinishedSlots,
 } from '../../domain/migration/open-migration';
-import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
 import { rangesOf } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
@@ -58,7 +58,7 @@ async function closeOpenSlots(
   closeWays: CloseWays,
   operation: OperationContext,
 ): Promise<MigrationResult> {
-  const topology = await withCurrentRoles(monitor, topologyId, operation.signal);
+  const topology = await withCurrentRoles(monitor, topologyId, operation.signal, operation);
   const closings = closingsOf(topology);
   const slots = openIn(closings);
   operation.step(text('{0}: {1} open slots of {2}', what, slots, topology.name));
@@ -80,8 +80,14 @@ async function closeOpenSlots(
     await close(closings, ways);
     let silent: string[] = [];
     for (let look = 0, quiet = 0; look < MOST_LOOKS && !migration.control.signal.aborted; look++) {
-      // Not cancellable: the loop ends by itself, and returns what has been done.
-      const now = await withCurrentRoles(monitor, topologyId, NEVER);
+      const now = await withCurrentRoles(monitor, topologyId, migration.control.signal, operation).catch(
+        (error: unknown) => {
+          // A canceled migration returns what it has done.
+          if (error instanceof Cancelled) return undefined;
+          throw error;
+        },
+      );
+      if (!now) break;
       const found = closingsOf(now);
       silent = silentIn(now);
       if (openIn(found) > 0) {
@@ -106,18 +112,22 @@ function withCurrentRoles(
   monitor: EngineMonitor,
   topologyId: string,
   signal: AbortSignal,
+  operation: Pick<OperationContext, 'step'>,
 ): Promise<TopologySnapshot> {
+  let isWaiting = false;
   const look = async () => {
     const topology = await askedNow(monitor, topologyId);
     const [replaced] = replacedImporters(topology);
-    return replaced
-      ? new NotYet(`${replaced.name} claims slots that another master has taken over`)
-      : topology;
+    if (!replaced) return topology;
+    if (!isWaiting) operation.step(text('Waiting for {0} to become a replica', replaced.name));
+    isWaiting = true;
+    return new NotYet(`${replaced.name} claims slots that another master has taken over`);
   };
   return waitUntil(text('waiting for a replaced master to step down'), look, {
     signal,
     timeoutMs: HEARD_MS,
     everyMs: 100,
+    next: text('Check that it can reach the other masters, then try again.'),
   });
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { Cancelled } from '../../../src/domain/failure';
 import { chooseMethod, movesWholeSlots } from '../../../src/domain/migration/migration-method';
 import {
   planClosing,
@@ -6,8 +7,11 @@ import {
   unfinishedSlots,
 } from '../../../src/domain/migration/open-migration';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
-import type { Answer, NodeSnapshot, OpenSlot } from '../../../src/domain/snapshot';
-import { render } from '../../../src/domain/text';
+import type { Answer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../src/domain/snapshot';
+import { render, type Text } from '../../../src/domain/text';
+import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { finishMigration } from '../../../src/operations/migration/close-migration';
+import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { master, observed, replica, topology, view } from '../domain/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 99]], b: [[100, 16_383]] };
@@ -40,19 +44,36 @@ function cluster(open: Partial<Record<'a' | 'b' | 'ra' | 'rb', OpenSlot[]>>, own
 const closing = (snapshot: ReturnType<typeof cluster>) =>
   unfinishedSlots(snapshot).map((slot) => planClosing(snapshot, slot));
 
-test('an importing master counts as replaced while it claims slots that another has taken over', () => {
+describe('a target that was replaced and comes back', () => {
   const takenOver = { a: OWNERS.a ?? [], b: [], rb: OWNERS.b ?? [] };
-  const replaced = (ownersForB: typeof OWNERS, open = [importing(7, 'a')]) =>
-    replacedImporters(
-      topology('cluster', [
-        at(0, master(1, [], opened('a', [migrating(7, 'rb')], takenOver, {})), 0),
-        at(1, master(1, [], opened('b', open, ownersForB, {})), 1),
-        at(3, master(1, [], opened('rb', [importing(7, 'a')], takenOver, {})), 1),
-      ]),
-    ).map(({ id }) => id);
-  expect(replaced(OWNERS)).toEqual(['t/n1']);
-  expect(replaced(OWNERS, [])).toEqual([]);
-  expect(replaced(takenOver)).toEqual([]);
+  const comeback = (ownersForB: typeof OWNERS, open = [importing(7, 'a')]) =>
+    topology('cluster', [
+      at(0, master(1, [], opened('a', [migrating(7, 'rb')], takenOver, {})), 0),
+      at(1, master(1, [], opened('b', open, ownersForB, {})), 1),
+      at(3, master(1, [], opened('rb', [importing(7, 'a')], takenOver, {})), 1),
+    ]);
+
+  test('is recognized while it imports a slot and claims slots that another master has taken over', () => {
+    const replaced = (snapshot: TopologySnapshot) => replacedImporters(snapshot).map(({ id }) => id);
+    expect(replaced(comeback(OWNERS))).toEqual(['t/n1']);
+    expect(replaced(comeback(OWNERS, []))).toEqual([]);
+    expect(replaced(comeback(takenOver))).toEqual([]);
+  });
+
+  // Real servers pass through this state too quickly to be caught in it.
+  test('delays finishing the migration, which says so once and can be canceled', async () => {
+    const cancel = new AbortController();
+    let looks = 0;
+    const askAll = async () => {
+      if (++looks === 3) cancel.abort();
+      return comeback(OWNERS);
+    };
+    const monitor = { connect: async () => {}, askAll } as unknown as EngineMonitor;
+    const steps: string[] = [];
+    const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
+    await expect(finishMigration(monitor, new Migrations(), 't', operation)).rejects.toThrow(Cancelled);
+    expect(steps).toEqual([`Waiting for ${comeback(OWNERS).nodes[1]?.name} to become a replica`]);
+  });
 });
 
 describe('an open slot', () => {

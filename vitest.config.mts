@@ -27,6 +27,10 @@ export default defineConfig({
     tags: [
       { name: 'all', description: 'Runs in `npm run test:all` only.' },
       { name: 'core', description: 'Of `engine` and `journey`: what `npm test` runs.' },
+      {
+        name: 'slow',
+        description: 'Takes a core test out of `npm test`; `test:all` still runs it on Docker.',
+      },
       { name: 'docker', description: 'Is about what the built-in engine refuses: runs on Docker only.' },
     ],
     projects: [

@@ -1,3 +1,4 @@
+// @module-tag all
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,5 +43,5 @@ journey(
     await workbench.answerDialog('Remove the built-in engine?', 'Remove');
     await welcome.filter({ hasText: 'Or work without Docker' }).waitFor();
   },
-  { env, tags: ['all'], settings: { 'redisTopologyLab.docker.context': 'built-in' } },
+  { env, settings: { 'redisTopologyLab.docker.context': 'built-in' } },
 );

@@ -12,6 +12,9 @@ export type Server = (typeof SERVERS)[number];
  */
 export const CORE = { tags: ['core'] };
 
+/** Options of core tests that `npm test` has no time for. Unlike other tests, `npm run test:all` runs them on Docker. */
+export const SLOW_CORE = { tags: ['core', 'slow'] };
+
 /** Options of tests that need what the built-in engine cannot do. */
 export const DOCKER = { tags: ['docker'] };
 

@@ -80,7 +80,7 @@ describe('the API for other extensions', function () {
     assert.equal(await api.snapshot(wish.name), undefined);
   });
 
-  it('moves slots of a cluster', async () => {
+  it('moves slots of a cluster @all', async () => {
     const id = await mine.make('cluster', 'api', { replicasPerMaster: 0 } as never);
     const before = await api.snapshot(id);
     const [giver, taker] = before?.nodes ?? [];

@@ -46,7 +46,10 @@ const host: Tier = {
   needs: ['dist', 'engine', 'images', 'chromium', 'editor'],
   filtered: true,
   run: async ({ title, all, say }) => {
-    const run = (editor: EditorVersion) => runHostSuites({ suites: hostTests, only: title, editor }, say);
+    // Mocha has no tags, so they are part of the title.
+    const skip = all ? undefined : '@all';
+    const run = (editor: EditorVersion) =>
+      runHostSuites({ suites: hostTests, only: title, skip, editor }, say);
     const runs = [await run('newest')];
     if (all) runs.push(await run('oldest'));
     return {

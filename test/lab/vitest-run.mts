@@ -15,15 +15,16 @@ interface Choice {
 }
 
 const EVERYTHING: Choice = { expression: '', has: () => true };
+const isCore = (tags: readonly string[]) => tags.includes('core') && !tags.includes('all');
 const CORE: Choice = {
-  expression: 'core && !all',
-  has: (tags) => tags.includes('core') && !tags.includes('all'),
+  expression: 'core && !all && !slow',
+  has: (tags) => isCore(tags) && !tags.includes('slow'),
 };
 const USUAL: Choice = { expression: '!all', has: (tags) => !tags.includes('all') };
 /** Of `engine`, if there is Docker and the built-in engine takes the rest. */
 const ON_DOCKER: Choice = {
   expression: 'docker || (core && !all)',
-  has: (tags) => tags.includes('docker') || CORE.has(tags),
+  has: (tags) => tags.includes('docker') || isCore(tags),
 };
 const ON_BUILT_IN: Choice = {
   expression: '!docker && (all || !core)',
@@ -45,9 +46,10 @@ function choose(project: string, all: boolean, title: string | undefined): Choic
  * a second each.
  */
 const filesWithCore = (project: string): string[] =>
-  globSync(`test/${project}/**/*.test.ts`, { cwd: projectDir }).filter((file) =>
-    /\bCORE\b|\bonRows\b|@module-tag core/.test(readFileSync(join(projectDir, file), 'utf8')),
-  );
+  globSync(`test/${project}/**/*.test.ts`, { cwd: projectDir }).filter((file) => {
+    const source = readFileSync(join(projectDir, file), 'utf8');
+    return /\bCORE\b|\bonRows\b|@module-tag core/.test(source) && !source.includes('@module-tag slow');
+  });
 
 /** Vitest's default output with the number of finished files and of all files. */
 class Progress extends DefaultReporter {

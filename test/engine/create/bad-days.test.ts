@@ -8,7 +8,7 @@ import { render } from '../../../src/domain/text';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { CORE } from '../core';
+import { CORE, SLOW_CORE } from '../core';
 import { Bed, node, work } from './bed';
 
 const bed = new Bed();
@@ -49,7 +49,7 @@ describe('cancelled at any step, nothing is left', () => {
     expect(bed.monitor.store.topologies.map((t) => t.name)).not.toContain(spec.name);
   });
 
-  test('at random moments in time', CORE, async () => {
+  test('at random moments in time', SLOW_CORE, async () => {
     for (const ms of [30, 180, 420, 700, 1100, 1500]) {
       const spec = await bed.spec('cluster', 'redis:8.0');
       const controller = new AbortController();

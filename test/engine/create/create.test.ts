@@ -72,7 +72,9 @@ onServers('redis:8.0', (image) => {
   });
 });
 
-test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', async () => {
+test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {
+  tags: ['all'],
+}, async () => {
   const bare = await bed.create(await bed.spec('cluster', 'redis:8.0', { masters: 4, replicasPerMaster: 0 }));
   expect(topologyHealth(bare).level).toBe('ok');
   expect(bare.nodes.reduce((sum, n) => sum + countSlots(ownSlots(n)), 0)).toBe(16384);
@@ -88,7 +90,9 @@ test('sizes other than the default: a cluster of 4 masters without replicas, one
   await removeTopology(bed.monitor, wide.id, work());
 });
 
-test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', async () => {
+test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {
+  tags: ['all'],
+}, async () => {
   const spec = { masters: 9, extraConfig: ['cluster-replica-no-failover yes'] };
   const t = await bed.create(await bed.spec('cluster', 'redis:8.0', spec));
   expect(topologyHealth(t).level).toBe('ok');

@@ -14,7 +14,7 @@ import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
 import { ensureImages } from '../../lab/images';
-import { CORE, DOCKER, onServers } from '../core';
+import { CORE, DOCKER, onServers, SLOW_CORE } from '../core';
 import { Bed, node, work } from '../create/bed';
 
 const run = promisify(execFile);
@@ -78,8 +78,8 @@ onServers('redis:8.0', (image) => {
   for (const shape of SHAPES)
     test(
       `${shape}: the chosen replica is master, nothing is lost, writers wait within the bound`,
-      // Of a cluster's failover, the journey tells in `npm test`.
-      shape === 'cluster' ? {} : CORE,
+      // In `npm test`, a journey and the Swarm tests fail over the other shapes.
+      { replication: CORE, sentinel: SLOW_CORE, cluster: {} }[shape],
       async () => {
         const t = await bed.create(await bed.spec(shape, image));
         const chosen = lastReplica(t.id);
@@ -201,7 +201,7 @@ describe.each(SHAPES)('%s: nothing changes and writers go on', (shape) => {
 
 test(
   'replication: the master is dead; a replica is promoted, and the master comes back as a replica',
-  CORE,
+  SLOW_CORE,
   async () => {
     const t = await bed.create(await bed.spec('replication', 'valkey/valkey:8.1'));
     const old = node(t, (n) => observedRole(n) === 'master');

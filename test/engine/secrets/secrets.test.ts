@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag docker
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

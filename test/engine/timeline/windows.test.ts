@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, afterEach, expect, test } from 'vitest';
 import { applicationOn, type ClosableApplication } from '../../../src/app/application';
 import { planPossibleDrill, runDrill } from '../../../src/app/drill';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag docker
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';

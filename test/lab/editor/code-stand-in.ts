@@ -9,7 +9,9 @@ function option(name: string): string {
 }
 
 async function main(): Promise<number> {
-  const passedOn = ['LAB_RESULTS', 'LAB_GREP', 'CI'].map((name) => [name, process.env[name]] as const);
+  const passedOn = ['LAB_RESULTS', 'LAB_GREP', 'LAB_SKIP', 'CI'].map(
+    (name) => [name, process.env[name]] as const,
+  );
   return runInServer({
     extension: option('extensionDevelopmentPath'),
     tests: option('extensionTestsPath'),

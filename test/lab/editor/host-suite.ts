@@ -14,7 +14,9 @@ export function runSuites(load: () => void): Promise<void> {
   load();
   const file = process.env.LAB_RESULTS;
   const only = process.env.LAB_GREP;
+  const skip = process.env.LAB_SKIP;
   if (only) mocha.fgrep(only);
+  else if (skip) mocha.fgrep(skip).invert();
   return new Promise((done, fail) => {
     const results: HostResults = { passed: [], failed: [], pending: [] };
     const runner = mocha.run((failures) => {

@@ -17,13 +17,15 @@ export interface HostOptions {
   readonly extension?: string;
   /** Run only tests whose title contains this. */
   readonly only?: string;
+  /** Leave out tests whose title contains this. Ignored if `only` is given. */
+  readonly skip?: string;
   /** Default: the newest. */
   readonly editor?: EditorVersion;
 }
 
 /** Runs mocha suites in the extension host of a real VS Code and returns the results they wrote. */
 export async function runHostSuites(
-  { suites, extension, only, editor = 'newest' }: HostOptions,
+  { suites, extension, only, skip, editor = 'newest' }: HostOptions,
   say: Say,
 ): Promise<HostResults> {
   const executable = await vscodeExecutable(editor, say);
@@ -37,7 +39,12 @@ export async function runHostSuites(
       vscodeExecutablePath: executable,
       extensionDevelopmentPath: extension ?? projectDir,
       extensionTestsPath: tests,
-      extensionTestsEnv: { LAB_RESULTS: results, LAB_EDITOR: editor, ...(only ? { LAB_GREP: only } : {}) },
+      extensionTestsEnv: {
+        LAB_RESULTS: results,
+        LAB_EDITOR: editor,
+        LAB_GREP: only ?? '',
+        LAB_SKIP: skip ?? '',
+      },
       launchArgs: [
         workspace,
         '--disable-extensions',

@@ -91,7 +91,9 @@ test('a replica that is in no network of its master joins it, without being rest
   await docker('network', 'connect', 'bridge', name);
   await docker('network', 'disconnect', networkName, name);
   await bed.monitor.refresh();
-  // By itself it would notice only after repl-timeout.
+  // Docker briefly lifts the isolation between networks whenever it creates one, as other tests do all the time. A link
+  // that is established in that moment counts as up until repl-timeout, which must exceed the 10 s between two pings.
+  await bed.run(two, 'CONFIG', 'SET', 'repl-timeout', '15');
   await bed.run(two, 'CLIENT', 'KILL', 'TYPE', 'master');
   expect(await mend('link-other-network')).toEqual([
     `${two.name}: docker network connect ${networkName} ${two.name}`,

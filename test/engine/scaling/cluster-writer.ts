@@ -6,6 +6,7 @@ import { Writer } from '../../bench/failover/writer';
 import type { Bed } from '../create/bed';
 
 export interface Kept {
+  /** Writes that were acknowledged during the action. */
   readonly acknowledged: number;
   /** Acknowledged keys that their master lacks or holds with another value. */
   readonly lost: string[];
@@ -20,6 +21,7 @@ export async function whileWriting(bed: Bed, id: string, act: () => Promise<unkn
     'w',
   );
   await writer.start();
+  const before = writer.acknowledged;
   let written: Awaited<ReturnType<Writer['stop']>>;
   try {
     await act();
@@ -29,7 +31,7 @@ export async function whileWriting(bed: Bed, id: string, act: () => Promise<unkn
   const now = await bed.monitor.askAll(id);
   if (!now) throw new Error('it is gone');
   return {
-    acknowledged: written.acknowledged,
+    acknowledged: written.acknowledged - before,
     errors: written.errors,
     lost: await lostKeys(bed, now, writer, written.acknowledged),
   };

@@ -70,7 +70,7 @@ onServers('valkey/valkey:9.1', (image) => {
     // A client that still knows the master that went gives a command up after 16 tries, 5 ms apart, and tries again.
     expect(kept.errors.filter((e) => !e.includes('Too many Cluster redirections'))).toEqual([]);
     expect(kept.errors.length).toBeLessThan(3);
-    expect(kept.acknowledged).toBeGreaterThan(1000);
+    expect(kept.acknowledged).toBeGreaterThan(100);
     await removeTopology(bed.monitor, t.id, work());
     expect(await bed.leftovers(t.id)).toEqual([]);
   });

@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { Failure, throwIfCancelled } from '../domain/failure';
+import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import { inspectContainer } from './containers';
@@ -105,12 +106,15 @@ interface Addresses {
   readonly gateway: string;
 }
 
-const ATTEMPTS = 5;
+const ATTEMPTS = 10;
+
+/** The longest pause between two attempts, ms. */
+const LONGEST_PAUSE_MS = 5000;
 
 /**
  * Creates a network with its own subnet. Fixed addresses require an explicit subnet, but only the engine's allocator
  * knows which one is free. So the engine chooses one first, and the network is then created again with that subnet. If
- * another network takes the subnet in between, this is repeated, up to five attempts in total. No network is left
+ * another network takes the subnet in between, this is repeated, up to ten attempts in total. No network is left
  * behind on failure or abort.
  * @throws Failure (name taken, no address range left …), Cancelled.
  */
@@ -121,6 +125,7 @@ export async function createTopologyNetwork(
 ): Promise<TopologyNetwork> {
   for (let attempt = 1; ; attempt++) {
     throwIfCancelled(signal);
+    const startedAt = performance.now();
     const chosen = await letEngineChoose(engine, options, signal);
     throwIfCancelled(signal);
     try {
@@ -131,6 +136,12 @@ export async function createTopologyNetwork(
     } catch (error) {
       if (attempt === ATTEMPTS || !/overlaps/i.test(engineWords(error))) throw error;
     }
+    // The engine hands out the lowest free subnet, which is the one that a concurrent creation has just released. If
+    // both tried again at once, they would keep taking each other's subnet.
+    const windowMs = Math.min((performance.now() - startedAt) * 2 * attempt, LONGEST_PAUSE_MS);
+    await sleep(Math.random() * windowMs, undefined, { signal }).catch(() => {
+      throw new Cancelled();
+    });
   }
 }
 

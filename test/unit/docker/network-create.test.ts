@@ -2,12 +2,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { connectEngine } from '../../../src/docker/connect-engine';
 import type { Engine } from '../../../src/docker/engine';
 import { createTopologyNetwork } from '../../../src/docker/networks';
 
-/** An engine that knows networks only, and can be told how often another one takes the subnet in between. */
+/**
+ * An engine that knows networks only. Like Docker, it chooses the lowest free subnet. It can be told how often another
+ * network takes the subnet in between.
+ */
 let server: Server;
 let folder: string;
 let engine: Engine;
@@ -15,6 +19,8 @@ let overlaps: number;
 let refusal: string | undefined;
 const networks = new Map<string, string>();
 let made: number;
+
+const SUBNETS = Array.from({ length: 99 }, (_, i) => `172.${i + 1}.0.0/16`);
 
 beforeEach(async () => {
   networks.clear();
@@ -33,10 +39,11 @@ beforeEach(async () => {
     if (request.method === 'GET') return answer(200, { IPAM: { Config: [{ Subnet: networks.get(id) }] } });
     const stated: string | undefined = JSON.parse(body).IPAM?.Config[0].Subnet;
     if (refusal) return answer(500, { message: refusal });
-    if (stated && overlaps-- > 0)
+    const taken = new Set(networks.values());
+    if (stated && (taken.has(stated) || overlaps-- > 0))
       return answer(403, { message: 'Pool overlaps with other one on this address space' });
     const next = `n${++made}`;
-    networks.set(next, stated ?? `172.${made}.0.0/16`);
+    networks.set(next, stated ?? SUBNETS.find((subnet) => !taken.has(subnet)) ?? '');
     return answer(201, { Id: next });
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
@@ -64,12 +71,19 @@ test('the subnet that the engine chose is stated, with the first address as gate
 
 test('a subnet that was taken meanwhile is chosen anew', async () => {
   overlaps = 4;
-  expect((await create()).subnet).toBe('172.5.0.0/16');
+  expect((await create()).id).toBe('n6');
   expect(networks.size).toBe(1);
 });
 
-test('five times is enough, and nothing is left', async () => {
-  overlaps = 5;
+test('many creations that keep taking each other’s subnets all succeed', async () => {
+  const creations = Array.from({ length: 24 }, (_, i) => sleep(i).then(create));
+  const subnets = (await Promise.all(creations)).map(({ subnet }) => subnet);
+  expect(new Set(subnets).size).toBe(24);
+  expect(networks.size).toBe(24);
+});
+
+test('it gives up after ten attempts, and leaves nothing', async () => {
+  overlaps = 10;
   await expect(create()).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining('Pool overlaps'),

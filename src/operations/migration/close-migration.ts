@@ -79,6 +79,7 @@ async function closeOpenSlots(
     };
     await close(closings, ways);
     let silent: string[] = [];
+    let isOpen = false;
     for (let look = 0, quiet = 0; look < MOST_LOOKS && !migration.control.signal.aborted; look++) {
       const now = await withCurrentRoles(monitor, topologyId, migration.control.signal, operation).catch(
         (error: unknown) => {
@@ -90,13 +91,18 @@ async function closeOpenSlots(
       if (!now) break;
       const found = closingsOf(now);
       silent = silentIn(now);
-      if (openIn(found) > 0) {
+      isOpen = openIn(found) > 0;
+      if (isOpen) {
         quiet = 0;
         await close(found, await count(found));
-        continue;
-      }
-      if (silent.length === 0 && ++quiet === QUIET_LOOKS) break;
+      } else if (silent.length === 0 && ++quiet === QUIET_LOOKS) break;
       await sleep(BETWEEN_MS);
+    }
+    // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
+    // (seen on 9.1). Closing the slot again reaches it once it is connected.
+    if (isOpen) {
+      for (const name of withOpenSlots(await askedNow(monitor, topologyId)))
+        migration.counter.remark(text('{0} still reports open slots: try again once it is in sync', name));
     }
     for (const name of silent)
       migration.counter.remark(text('{0} is not responding: it may have open slots', name));
@@ -136,6 +142,9 @@ const openIn = ({ forward, settle, stuck }: Closings) => forward.length + settle
 /** Nodes that should respond but do not: they may have open slots. */
 const silentIn = ({ nodes }: TopologySnapshot) =>
   nodes.filter((n) => n.answer.kind === 'unreachable' || n.answer.kind === 'pending').map((n) => n.name);
+
+const withOpenSlots = ({ nodes }: TopologySnapshot) =>
+  nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
 type Forward = Extract<Closing, { kind: 'forward' }>;
 

@@ -3,6 +3,7 @@ import { Failure } from '../../../src/domain/failure';
 import { SLOTS_AT_ONCE, SWIFT } from '../../../src/domain/migration/migration-method';
 import { unfinishedSlots } from '../../../src/domain/migration/open-migration';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
@@ -33,7 +34,11 @@ const UNDER_WAY = SWIFT.batches * SLOTS_AT_ONCE * KEYS;
  */
 async function finishOrRepair(id: string, image: string): Promise<void> {
   try {
-    expect((await finishMigration(bed.monitor, new Migrations(), id, work())).outcome).toBe('done');
+    const finish = () => finishMigration(bed.monitor, new Migrations(), id, work());
+    const { outcome, remarks } = await finish();
+    expect(outcome).toBe('done');
+    // If the old target takes long to connect as a replica, the result asks for a second attempt.
+    if (remarks.some(({ key }) => key.includes('still reports open slots'))) await inSync(id).then(finish);
   } catch (error) {
     if (image !== 'valkey/valkey:8.1' || !(error instanceof Failure) || !error.next) throw error;
     expect(render(error.next), error.message).toContain('Repair…');
@@ -42,6 +47,17 @@ async function finishOrRepair(id: string, image: string): Promise<void> {
     await mender.mend(id, remedy.repair);
   }
 }
+
+const inSync = (id: string) =>
+  bed.see(id, 'all replicas are in sync', 30_000, ({ nodes }) =>
+    nodes.every(
+      ({ answer }) =>
+        answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.link === 'up'),
+    ),
+  );
+
+const withOpenSlots = ({ nodes }: TopologySnapshot) =>
+  nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
 onServers('redis:8.0', (image) => {
   test('open slots are seen, and finished or given back, whatever state they were left in', async () => {
@@ -165,4 +181,27 @@ onServers('redis:8.0', (image) => {
     expect(await harm(bed, t.id, KEYS)).toEqual(UNHARMED);
     await removeTopology(bed.monitor, t.id, work());
   });
+});
+
+test('a replica that misses the closing of a slot is named, and a second attempt closes it there', async () => {
+  const t = await bed.create(await bed.spec('cluster', 'valkey/valkey:9.1'));
+  const [from, to] = [master(t, 0), master(t, 1)];
+  const source = String(await bed.run(from, 'CLUSTER', 'MYID'));
+  await bed.run(to, 'CLUSTER', 'SETSLOT', String(firstSlots(from, 1)[0]), 'IMPORTING', source);
+  await bed.run(to, 'ACL', 'SETUSER', 'default', '-psync', '-sync');
+  await bed.run(to, 'CLIENT', 'KILL', 'TYPE', 'replica');
+  const { id } = t;
+  const replica = node(t, (n) => n.shard === to.shard && n.id !== to.id);
+  const undo = async () => (await undoMigration(bed.monitor, new Migrations(), id, work())).remarks;
+
+  expect((await undo()).map((remark) => render(remark))).toEqual([
+    `${replica.name} still reports open slots: try again once it is in sync`,
+  ]);
+  await bed.run(to, 'ACL', 'SETUSER', 'default', '+psync', '+sync');
+  await inSync(id);
+  expect(withOpenSlots(bed.get(id))).toEqual([replica.name]);
+
+  expect(await undo()).toEqual([]);
+  expect(withOpenSlots(bed.get(id))).toEqual([]);
+  await removeTopology(bed.monitor, id, work());
 });

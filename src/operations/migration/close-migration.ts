@@ -89,6 +89,7 @@ async function closeOpenSlots(
         },
       );
       if (!now) break;
+      migration.nodes.update(now);
       const found = closingsOf(now);
       silent = silentIn(now);
       isOpen = openIn(found) > 0;

@@ -67,10 +67,15 @@ function migrationNodeAt(address: MigrationAddress, target: Target, replicatedSl
 export class MigrationNodes {
   readonly #byId = new Map<string, MigrationNode>();
   readonly #monitor: EngineMonitor;
-  readonly #topology: TopologySnapshot;
+  #topology: TopologySnapshot;
 
   constructor(monitor: EngineMonitor, topology: TopologySnapshot) {
     this.#monitor = monitor;
+    this.#topology = topology;
+  }
+
+  /** Sets up further nodes from a newer snapshot, in which more of them may respond. */
+  update(topology: TopologySnapshot): void {
     this.#topology = topology;
   }
 

@@ -205,3 +205,17 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   expect(withOpenSlots(bed.get(id))).toEqual([]);
   await removeTopology(bed.monitor, id, work());
 });
+
+test('a slot is finished on a target that only starts to respond while the others are being closed', async () => {
+  const t = await bed.create(await bed.spec('cluster', 'redis:8.0'));
+  const [from, to] = [master(t, 0), master(t, 1)];
+  const [slot = 0] = firstSlots(from, 1);
+  const source = String(await bed.run(from, 'CLUSTER', 'MYID'));
+  await bed.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', source);
+  await bed.run(to, 'CLIENT', 'PAUSE', '6000', 'ALL');
+
+  expect(await finishMigration(bed.monitor, new Migrations(), t.id, work())).toMatchObject({ slotsMoved: 1 });
+  expect(withOpenSlots(bed.get(t.id))).toEqual([]);
+  expect(slotOwners(bed.get(t.id)).owner[slot]).toBe(to.id);
+  await removeTopology(bed.monitor, t.id, work());
+});

@@ -71,10 +71,12 @@ async function closeOpenSlots(
   const size = { method: 'keyByKey', slots, keys: keysIn(ways) } as const;
   return migrate(monitor, migrations, topology, size, operation, async (migration) => {
     let longestMs = 0;
+    const closed = new Set<number>();
     const close = async (found: Closings, counted: readonly CountedMove[]) => {
       await migration.control.proveLock();
-      await clearOpenSlots(found.settle, migration);
+      await clearOpenSlots(found.settle, closed, migration);
       longestMs = Math.max(longestMs, await closeWays(migration, counted));
+      for (const { slot } of found.forward) closed.add(slot);
       demandNoneStuck(found, topology);
     };
     await close(closings, ways);
@@ -367,8 +369,16 @@ async function fetchBack(
   await setSlots(target, [slot], { state: 'stable' });
 }
 
-/** Clears the open state of slots whose owner is certain. @throws Failure naming the node that refuses */
-async function clearOpenSlots(slots: readonly Settle[], { nodes, counter }: MigrationContext): Promise<void> {
+/**
+ * Clears the open state of slots whose owner is certain.
+ * @param closed the slots counted so far, which this adds to: one that has to be closed again does not count twice
+ * @throws Failure naming the node that refuses
+ */
+async function clearOpenSlots(
+  slots: readonly Settle[],
+  closed: Set<number>,
+  { nodes, counter }: MigrationContext,
+): Promise<void> {
   for (const { slot, owner, ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.
@@ -378,6 +388,7 @@ async function clearOpenSlots(slots: readonly Settle[], { nodes, counter }: Migr
         : { state: 'stable' };
       await setSlots(nodes.of(node), [slot], state);
     }
-    counter.slotsDone++;
+    if (!closed.has(slot)) counter.slotsDone++;
+    closed.add(slot);
   }
 }

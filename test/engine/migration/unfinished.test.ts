@@ -192,16 +192,18 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   await bed.run(to, 'CLIENT', 'KILL', 'TYPE', 'replica');
   const { id } = t;
   const replica = node(t, (n) => n.shard === to.shard && n.id !== to.id);
-  const undo = async () => (await undoMigration(bed.monitor, new Migrations(), id, work())).remarks;
+  const undo = () => undoMigration(bed.monitor, new Migrations(), id, work());
 
-  expect((await undo()).map((remark) => render(remark))).toEqual([
+  const { remarks, slotsMoved } = await undo();
+  expect(remarks.map((remark) => render(remark))).toEqual([
     `${replica.name} still reports open slots: try again once it is in sync`,
   ]);
+  expect(slotsMoved, 'closed many times, counted once').toBe(1);
   await bed.run(to, 'ACL', 'SETUSER', 'default', '+psync', '+sync');
   await inSync(id);
   expect(withOpenSlots(bed.get(id))).toEqual([replica.name]);
 
-  expect(await undo()).toEqual([]);
+  expect((await undo()).remarks).toEqual([]);
   expect(withOpenSlots(bed.get(id))).toEqual([]);
   await removeTopology(bed.monitor, id, work());
 });

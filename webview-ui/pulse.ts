@@ -21,9 +21,6 @@ const OUTAGE_MS = 30_000;
 const POINTS = { [USUAL_MS]: 150, [OUTAGE_MS]: 30 } as const;
 type Span = keyof typeof POINTS;
 
-/** The time between two samples of the largest topologies, ms. */
-const LONGEST_ROUND_MS = 2000;
-
 /** Shards beyond this number are drawn as one layer, because nobody could tell them apart. */
 const MOST_LAYERS = 8;
 
@@ -119,22 +116,22 @@ function commandsOf(nodeIds: readonly string[], history: LagHistory, end: number
   const from = end - span;
   const sums = new Float64Array(points);
   const counts = new Float64Array(points);
-  const asked = new Set<number>();
+  const skips: [before: number, after: number][] = [];
   for (const id of nodeIds) {
+    let before: number | undefined;
     history.commands(id)?.visit(from, (at, value) => {
       const point = Math.floor((at - from) / step);
-      asked.add(point);
-      if (Number.isNaN(value) || point >= points) return;
+      const isKnown = !Number.isNaN(value) && point < points;
+      if (isKnown && before !== undefined && point - before > 1) skips.push([before, point]);
+      before = isKnown ? point : undefined;
+      if (!isKnown) return;
       sums[point] = (sums[point] ?? 0) + value;
       counts[point] = (counts[point] ?? 0) + 1;
     });
   }
   const means = sums.map((sum, i) => (counts[i] ? sum / (counts[i] ?? 1) : Number.NaN));
-  // Large topologies are asked less than once a second. The points between two rounds are not a gap.
-  const rounds = [...asked].filter((point) => point < points).sort((a, b) => a - b);
-  for (const [i, before] of rounds.entries()) {
-    const after = rounds[i + 1] ?? before;
-    if ((after - before - 1) * step > LONGEST_ROUND_MS) continue;
+  // A long poll interval skips points. They are not a gap: the history marks gaps with a sample that has no value.
+  for (const [before, after] of skips) {
     means.fill(((means[before] ?? Number.NaN) + (means[after] ?? Number.NaN)) / 2, before + 1, after);
   }
   return means;

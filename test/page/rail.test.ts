@@ -150,9 +150,9 @@ test('a failover that is under way has its stages on top', async () => {
 
 test('the chart has a gap where nobody watched, but not between two slow rounds', async () => {
   const snapshot = replication();
-  const linesOf = async (secondsAgo: readonly number[]) => {
+  const linesOf = async (secondsAgo: readonly number[], gapAt?: number) => {
     const at = secondsAgo.map((seconds) => NOW - seconds * 1000);
-    const series = { at, value: at.map(() => 400) };
+    const series = { at, value: secondsAgo.map((seconds) => (seconds === gapAt ? null : 400)) };
     const history = { [snapshot.nodes[0]?.id ?? '']: { bytesPerSecond: series, opsPerSecond: series } };
     const o = await open();
     await o.show(snapshot, {}, { history });
@@ -162,7 +162,8 @@ test('the chart has a gap where nobody watched, but not between two slow rounds'
   };
   // A point stands for two seconds.
   expect(await linesOf([17, 13, 9, 5])).toBe(1);
-  expect(await linesOf([19, 17, 7, 5])).toBe(2);
+  expect(await linesOf([125, 65, 5]), 'the longest poll interval').toBe(1);
+  expect(await linesOf([19, 17, 16.999, 7, 5], 16.999)).toBe(2);
 });
 
 test('a node offers what its state allows, and its facts', async () => {

@@ -13,7 +13,7 @@ import { killNodes, restartNodes, startNodes } from '../../../src/operations/lif
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { runProgram } from '../connection-code/client-programs';
 import { CORE, DOCKER } from '../core';
-import { Bed, work } from '../create/bed';
+import { Bed, lookAt, work } from '../create/bed';
 import { ByHand } from '../discovery/by-hand';
 import { docker } from '../findings/docker';
 import { Mender } from '../repair/mend';
@@ -48,6 +48,8 @@ async function rewrite(nodes: readonly NodeSnapshot[]): Promise<void> {
 
 /** Every node answers, and data nodes have the module. */
 async function well(topologyId: string): Promise<void> {
+  // Right after `docker restart`, the monitor still has the old answers and is about to close the old connections.
+  await lookAt(bed.monitor, topologyId);
   const t = await bed.see(
     topologyId,
     'all answer',

@@ -199,7 +199,8 @@ test('a replica that misses the closing of a slot is named, and a second attempt
     `${replica.name} still reports open slots: try again once it is in sync`,
   ]);
   expect(slotsMoved, 'closed many times, counted once').toBe(1);
-  await bed.run(to, 'ACL', 'SETUSER', 'default', '+psync', '+sync');
+  // SYNC stays denied: a replica that has just been refused PSYNC would fall back to it, and then never acknowledge.
+  await bed.run(to, 'ACL', 'SETUSER', 'default', '+psync');
   await inSync(id);
   expect(withOpenSlots(bed.get(id))).toEqual([replica.name]);
 

@@ -214,6 +214,11 @@ async function tell(
     if (!passing || attempt === TRIES) {
       throw new Failure(text('{0} rejected the new state of slot {1}', node.name, first.slot), {
         why: first.error.message,
+        next: passing
+          ? text(
+              'One of its replicas did not acknowledge the change. Unpause or restart that replica, then try again.',
+            )
+          : undefined,
         remedies: ['showLog'],
       });
     }

@@ -133,8 +133,8 @@ function redisJobs(sites: Pick<MigrationNodes, 'of'>, moves: readonly CountedMov
       const gone: JobState = { state: 'failed', why: 'the server no longer knows the task' };
       return migrationTasks(reply).find(({ name }) => name === task)?.how ?? gone;
     };
-    const cancel = async (): Promise<void> => {
-      await control.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', task], ANSWER_MS);
+    const cancelOn = async (nodeId: string): Promise<void> => {
+      await sites.of(nodeId).control.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', task], ANSWER_MS);
     };
     return {
       parts: [move],
@@ -146,14 +146,20 @@ function redisJobs(sites: Pick<MigrationNodes, 'of'>, moves: readonly CountedMov
       },
       async look() {
         const state = await status();
-        if (state.state !== 'failed') return [state];
-        // A failed task stays active: the target keeps trying, and refuses SETSLOT for its slots (seen on 8.6). Its
-        // next try may even have succeeded by now.
-        await cancel();
-        const last = await status();
-        return [last.state === 'done' ? last : state];
+        if (state.state === 'running' || state.state === 'done') return [state];
+        // A failed task stays active, and its node refuses SETSLOT for its slots (seen on 8.6).
+        if (state.state === 'failed') {
+          // The target also keeps trying, and its next try may even have succeeded by now.
+          await cancelOn(move.to);
+          const last = await status();
+          if (last.state === 'done') return [last];
+        }
+        // The source regards a task that the target has canceled as failed. It is told last: canceling ends its write
+        // pause, which is only safe once the target can no longer take over.
+        await cancelOn(move.from);
+        return [state];
       },
-      cancel,
+      cancel: () => cancelOn(move.to),
     };
   });
 }

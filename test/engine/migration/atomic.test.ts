@@ -124,6 +124,24 @@ test('an import that has failed is cancelled before its slots move key by key', 
   await removeTopology(bed.monitor, t.id, work());
 });
 
+test('slots can be moved key by key after their atomic migration was canceled', async () => {
+  const t = await bed.create(await bed.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
+  await fill(bed.monitor, t, KEYS);
+  const [from, to] = [master(t, 0), master(t, 1)];
+  const moves = [moveOf(from, to, firstSlots(from, 50))];
+  const migrations = new Migrations();
+  await bed.run(from, 'CONFIG', 'SET', 'rdb-key-save-delay', '100000');
+  const moving = moveSlots(bed.monitor, migrations, t.id, moves, {}, work());
+  await expect.poll(() => bed.run(from, 'CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(1);
+  migrations.cancel(t.id);
+  expect(await moving).toMatchObject({ outcome: 'cancelled', slotsMoved: 0 });
+
+  const result = await moveSlots(bed.monitor, migrations, t.id, moves, { method: 'keyByKey' }, work());
+  expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
+  expect(await harm(bed, t.id, KEYS)).toEqual(UNHARMED);
+  await removeTopology(bed.monitor, t.id, work());
+});
+
 test('what a server refuses is moved key by key, with its words', async () => {
   const t = await bed.create(await bed.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
   await fill(bed.monitor, t, KEYS);

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { quickFailover } from '../engine/create/bed';
 import { endPrograms, startPrograms } from '../engine/programs/run-program';
 import { Dashboard } from './dashboard';
 import { firstShard } from './handover';
@@ -9,7 +10,7 @@ endPrograms();
 
 journey('kill a master under Sentinel while a program writes, and read what it felt', 'drill', async (me) => {
   const { workbench, ground } = me;
-  const topology = await ground.make('sentinel', { downAfterMs: 2000 });
+  const topology = await ground.make('sentinel', quickFailover(2000));
   const [master] = firstShard(topology);
   await seeRow(workbench, topology.name, /healthy, .*3 of 3 sentinels agree/);
   const dashboard = await Dashboard.open(workbench, topology.name);

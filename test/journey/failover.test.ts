@@ -1,5 +1,6 @@
 // @module-tag core
 import { expect } from 'vitest';
+import { quickFailover } from '../engine/create/bed';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { journey } from './journey';
@@ -7,7 +8,7 @@ import { openSentinels, rowOf, rowsOf, seeRow } from './tree';
 
 journey('kill the master and watch the sentinels promote a replica', 'failover', async (me) => {
   const { workbench, ground, picture } = me;
-  const { name, nodes } = await ground.make('sentinel', { downAfterMs: 5000 });
+  const { name, nodes } = await ground.make('sentinel', quickFailover(5000));
   await seeRow(workbench, name, /healthy, .*3 of 3 sentinels agree/);
   await openSentinels(workbench, name);
   const dashboard = await Dashboard.open(workbench, name);

@@ -31,6 +31,18 @@ const patience = (shape: Shape): Partial<Spec> =>
   })[shape];
 
 /**
+ * Sentinels that notice a failure at the same moment may each vote for themselves. They try again after twice the
+ * failover timeout: with this one after 10 s, with the default after two minutes. ms
+ */
+export const FAILOVER_TIMEOUT_MS = 5000;
+
+/** Sentinel settings for a test that waits for an automatic failover. Allow 30 s, in case of a split vote. */
+export const quickFailover = (downAfterMs: number) => ({
+  downAfterMs,
+  failoverTimeoutMs: FAILOVER_TIMEOUT_MS,
+});
+
+/**
  * The extension's monitor on the real engine, for one test file. Whatever it creates has unique names and is removed at
  * the end. A killed test run leaves its topologies (`t-…`) behind, which slow down the next one.
  */

@@ -6,7 +6,7 @@ import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecy
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { onServers } from '../core';
-import { Bed, node, work } from './bed';
+import { Bed, node, quickFailover, work } from './bed';
 
 const bed = new Bed();
 afterAll(() => bed.dispose());
@@ -15,7 +15,7 @@ const runId = (n: NodeSnapshot) => (n.answer.kind === 'data' ? n.answer.server.r
 
 onServers('valkey/valkey:8.1', (image) => {
   test('sentinel: a killed master is replaced, comes back as replica, and every state is seen by itself', async () => {
-    const t = await bed.create(await bed.spec('sentinel', image, { downAfterMs: 2000 }));
+    const t = await bed.create(await bed.spec('sentinel', image, quickFailover(2000)));
     const old = node(t, (n) => observedRole(n) === 'master');
     await killNodes(bed.monitor, [old.id], work());
     await bed.see(

@@ -17,12 +17,12 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { ClientConnections, removeKeys } from '../../../src/operations/drill/drill-client';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { CORE } from '../core';
-import { Bed, work } from '../create/bed';
+import { Bed, quickFailover, work } from '../create/bed';
 import { layGround } from '../data-safety/ground';
 
 const { bed, create } = layGround();
 
-const quick: Partial<SentinelSpec> & Partial<ClusterSpec> = { downAfterMs: 1000, nodeTimeoutMs: 1000 };
+const quick: Partial<SentinelSpec> & Partial<ClusterSpec> = { ...quickFailover(1000), nodeTimeoutMs: 1000 };
 
 function masterOf(t: TopologySnapshot): NodeSnapshot {
   const master = topologyStructure(t).shards[0]?.master;

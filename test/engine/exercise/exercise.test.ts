@@ -1,6 +1,7 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
+import { FAILOVER_TIMEOUT_MS } from '../create/bed';
 import { ByHand, ports } from '../discovery/by-hand';
 import { Mender } from '../repair/mend';
 import {
@@ -106,6 +107,9 @@ test('the sentinels are mended: they run, agree, and can save what they decide',
 test('when the master is stopped another is promoted, and it comes back as a replica', async () => {
   const { id } = hand.of('master');
   const address = await hand.ip('master');
+  const timeout = ['failover-timeout', String(FAILOVER_TIMEOUT_MS)];
+  for (const { name, port } of sentinels)
+    await hand.cli(name, '-p', port, 'SENTINEL', 'SET', 'mymaster', ...timeout);
   await hand.docker('stop', hand.name('master'));
   const promoted = async () => {
     await hand.monitor.refresh();

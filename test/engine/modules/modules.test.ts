@@ -13,7 +13,7 @@ import { killNodes, restartNodes, startNodes } from '../../../src/operations/lif
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { runProgram } from '../connection-code/client-programs';
 import { CORE, DOCKER } from '../core';
-import { Bed, lookAt, work } from '../create/bed';
+import { Bed, lookAt, quickFailover, work } from '../create/bed';
 import { ByHand } from '../discovery/by-hand';
 import { docker } from '../findings/docker';
 import { Mender } from '../repair/mend';
@@ -72,7 +72,7 @@ test('a cluster starts again, whoever restarts it', CORE, async () => {
 });
 
 test('sentinels fail over, and both masters start again', async () => {
-  const quick = { downAfterMs: 2000, failoverTimeoutMs: 5000, replicas: 1 };
+  const quick = { ...quickFailover(2000), replicas: 1 };
   const { id } = await bed.create(await bed.spec('sentinel', image, quick));
   const [old] = dataNodes(bed.get(id));
   if (!old) throw new Error('no master');

@@ -16,7 +16,7 @@ import { ProgramObserver } from '../../../src/operations/observe-programs';
 import { cli } from '../cli/command-line';
 import { ensureStockClients } from '../connection-code/client-programs';
 import { CORE } from '../core';
-import { work } from '../create/bed';
+import { quickFailover, work } from '../create/bed';
 import { layGround } from '../data-safety/ground';
 import { endPrograms, expectSameTimes, startPrograms } from './run-program';
 
@@ -70,7 +70,7 @@ test(
   'a watch ends with the next failure, and the timeline has what it meant for each program',
   ALL,
   async () => {
-    const t = await create('sentinel', 'valkey/valkey:9.1', { downAfterMs: 2000 });
+    const t = await create('sentinel', 'valkey/valkey:9.1', quickFailover(2000));
     const [program] = await startPrograms(t, 'ioredis');
     const { monitor } = bed;
     const timeline = new Timelines(monitor);
@@ -93,7 +93,7 @@ test(
 );
 
 test('the list of programs shows who follows a failover, and who does not come back', ALL, async () => {
-  const t = await create('sentinel', 'redis:8.6', { downAfterMs: 2000 });
+  const t = await create('sentinel', 'redis:8.6', quickFailover(2000));
   await startPrograms(t, 'ioredis', 'ioredis-fixed');
   const list = new ProgramList(bed.monitor, () => {});
   const listed = async () => {
@@ -150,7 +150,7 @@ describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
   ['sentinel', 'redis:8.6', 'freeze', STUCK],
 ])('a drill on %s on %s (%s)', (shape, image, fault, kinds) => {
   test('reports which programs came back, when and where', ALL, async () => {
-    const quick = shape === 'sentinel' ? { downAfterMs: 1000 } : { nodeTimeoutMs: 1000 };
+    const quick = shape === 'sentinel' ? quickFailover(1000) : { nodeTimeoutMs: 1000 };
     const t = await create(shape, image, quick as Partial<Spec>);
     if (kinds === PYTHON) await ensureStockClients();
     const good = await startPrograms(t, ...kinds.good);

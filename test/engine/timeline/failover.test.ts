@@ -46,7 +46,9 @@ async function eventually<T>(look: () => T | undefined | false, withinMs: number
 
 onServers('redis:7.0', (image) => {
   test('sentinel: a killed master is one failover, whose steps stand in their order', async () => {
-    const t = await bed.create(await bed.spec('sentinel', image, { downAfterMs: 2000 }));
+    // Long enough for every replica to follow, which is one of the steps.
+    const timeouts = { downAfterMs: 2000, failoverTimeoutMs: 20_000 };
+    const t = await bed.create(await bed.spec('sentinel', image, timeouts));
     await bed.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     const old = node(t, (n) => observedRole(n) === 'master');
     // The sentinels' connections are made when somebody looks.

@@ -13,7 +13,7 @@ import { observedRole } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { CORE } from '../core';
-import { Bed, node, work } from '../create/bed';
+import { Bed, node, quickFailover, work } from '../create/bed';
 import { EngineRelay } from '../create/engine-relay';
 
 const bed = new Bed();
@@ -41,7 +41,7 @@ const toldIn = (app: ClosableApplication, topology: TopologySnapshot): string[] 
 /** Waits until a window shows an entry. */
 async function see(app: ClosableApplication, topology: TopologySnapshot, what: string | RegExp) {
   const found = () => entriesIn(app, topology).find((entry) => render(entry.what).match(what));
-  await expect.poll(found, { timeout: 25_000 }).toBeDefined();
+  await expect.poll(found, { timeout: 30_000 }).toBeDefined();
   return found();
 }
 
@@ -121,7 +121,7 @@ test('what happens while the engine is away is written when it is back', async (
 
 test('a failover that several windows have watched is one entry', async () => {
   // Sentinels ping once a second. With a limit of one second, one of them was seen to fail over a second time.
-  const topology = await bed.create(await bed.spec('sentinel', 'redis:8.0', { downAfterMs: 3000 }));
+  const topology = await bed.create(await bed.spec('sentinel', 'redis:8.0', quickFailover(3000)));
   const apps = [await openWindow(topology.id), await openWindow(topology.id)];
   // The connections to the sentinels are made when somebody looks.
   await new Promise((resolve) => setTimeout(resolve, 1000));

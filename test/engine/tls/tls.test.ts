@@ -20,7 +20,7 @@ import { run, tryRun } from '../../lab/run';
 import { clientBed } from '../connection-code/client-bed';
 import { runProgram } from '../connection-code/client-programs';
 import { CORE, onServers } from '../core';
-import { Bed, node, work } from '../create/bed';
+import { Bed, FAILOVER_TIMEOUT_MS, node, work } from '../create/bed';
 import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/ground';
 
 const { bed, scratch } = clientBed();
@@ -125,8 +125,10 @@ onServers('valkey/valkey:9.1', (image) => {
       watched,
       node(watched, (n) => n.intended === 'sentinel'),
     );
-    for (const s of watched.nodes.filter((n) => n.intended === 'sentinel'))
+    for (const s of watched.nodes.filter((n) => n.intended === 'sentinel')) {
       await bed.run(s, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '1000');
+      await bed.run(s, 'SENTINEL', 'SET', t.name, 'failover-timeout', String(FAILOVER_TIMEOUT_MS));
+    }
     const old = node(watched, (n) => observedRole(n) === 'master');
     await killNodes(bed.monitor, [old.id], work());
     await bed.see(t.id, 'another master', 30_000, ({ nodes }) => {

@@ -14,7 +14,7 @@ import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-n
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { fill } from '../../bench/reshard/slot-data';
 import { CORE, onServers } from '../core';
-import { Bed, node, work } from '../create/bed';
+import { Bed, node, quickFailover, work } from '../create/bed';
 import { Watch } from '../findings/watch';
 import { ATOMIC, firstSlots, harm, master, moveOf, UNHARMED } from '../migration/ground';
 import { refused, saysTo } from './as-user';
@@ -105,7 +105,7 @@ onServers('valkey/valkey:8.1', (image) => {
   );
 
   test('sentinel: programs ask sentinels by name; a killed master is replaced and its sentinels and replicas come in', async () => {
-    const spec = await bed.spec('sentinel', image, { auth: 'users', downAfterMs: 2000 });
+    const spec = await bed.spec('sentinel', image, { auth: 'users', ...quickFailover(2000) });
     const { id, nodes } = await bed.create(spec);
     const app = await login(id, 'app');
     const sentinel = node(bed.get(id), (n) => n.intended === 'sentinel');
@@ -125,7 +125,7 @@ onServers('valkey/valkey:8.1', (image) => {
     expect(await refused(bed.monitor, old, app, ADMINISTRATION)).toEqual(ADMINISTRATION);
 
     await killNodes(bed.monitor, [old.id], work());
-    const promoted = await bed.see(id, 'a replica is promoted', 15_000, (s) =>
+    const promoted = await bed.see(id, 'a replica is promoted', 30_000, (s) =>
       s.nodes.find((n) => n.id !== old.id && observedRole(n) === 'master'),
     );
     expect(await saysTo(bed.monitor, promoted, app, 'SET', 'k', 'w')).toBe('OK');

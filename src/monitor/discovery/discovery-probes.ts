@@ -43,9 +43,10 @@ export class DiscoveryProbes {
   readonly #running = new Set<Promise<void>>();
   /** Examinations of running containers whose command does not rule out a server. Callers wait only for these. */
   readonly #hopeful = new Set<Promise<void>>();
+  /** One timer per container that waits for another attempt, since their delays differ. */
+  readonly #retries = new Set<NodeJS.Timeout>();
   #reading = 0;
   #engine: Engine | undefined;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: InquiryOptions) {
     this.#options = options;
@@ -54,7 +55,8 @@ export class DiscoveryProbes {
   /** Sets the engine; undefined for none. Examinations in progress finish without reporting. */
   use(engine: Engine | undefined): void {
     this.#engine = engine;
-    clearTimeout(this.#timer);
+    for (const timer of this.#retries) clearTimeout(timer);
+    this.#retries.clear();
   }
 
   get busy(): boolean {
@@ -198,9 +200,11 @@ export class DiscoveryProbes {
   }
 
   #againAfter(ms: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#options.onChange(), ms);
-    this.#timer.unref();
+    const timer = setTimeout(() => {
+      this.#retries.delete(timer);
+      this.#options.onChange();
+    }, ms);
+    this.#retries.add(timer.unref());
   }
 }
 

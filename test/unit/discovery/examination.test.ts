@@ -1,12 +1,18 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ContainerRow } from '../../../src/docker/container-row';
 import type { Engine } from '../../../src/docker/engine';
 import { silentLog } from '../../../src/domain/log';
-import { type ProbeTools, probeContainer } from '../../../src/monitor/discovery/discovery-probes';
+import { DiscoveredContainer } from '../../../src/monitor/discovery/discovered-container';
+import {
+  DiscoveryProbes,
+  type ProbeTools,
+  probeContainer,
+} from '../../../src/monitor/discovery/discovery-probes';
 import type { Startup } from '../../../src/monitor/discovery/startup';
 import { NodeConnection } from '../../../src/redis/connection';
+import { Connections } from '../../../src/redis/connection-pool';
 import { replyLikeRedis } from './servers';
 
 const row = { facts: { name: 'c' } } as ContainerRow;
@@ -42,4 +48,28 @@ test('a server that begins to listen while it is looked at is found at once', as
   for (const connection of connections) connection.close();
   for (const socket of sockets) socket.destroy();
   server.close();
+});
+
+test('each container is examined again at its own time', async () => {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const wokenAt = new Set<number>();
+  const probes = new DiscoveryProbes({
+    connections: new Connections(),
+    log: silentLog,
+    now: Date.now,
+    timeoutMs: 500,
+    loginOf: async () => undefined,
+    identityOf: async () => undefined,
+    onChange: () => wokenAt.add(Date.now()),
+  });
+  const failedBefore = (attempts: number) => {
+    const running = { facts: { name: 'c', state: 'running' }, addresses: [] } as unknown as ContainerRow;
+    return Object.assign(new DiscoveredContainer(running), { attempts });
+  };
+  // Every examination fails on this engine.
+  probes.use({} as Engine);
+  probes.begin([failedBefore(0), failedBefore(5), failedBefore(2)]);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([...wokenAt]).toEqual([0, 500, 2000, 16_000]);
 });

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import { isIgnored } from '../../../src/monitor/discovery/discovery';
 import type { SecretStore } from '../../../src/monitor/discovery/saved-logins';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 
@@ -22,6 +23,8 @@ export class ByHand {
   readonly kept = new Map<string, string>();
   /** Names of containers to ignore. */
   readonly ignore: string[] = [];
+  /** Names of running containers that are not servers, so {@link discover} does not wait for them. */
+  readonly notServers: string[] = [];
   /** Everything that the monitors logged. */
   readonly log: string[] = [];
   readonly monitor: EngineMonitor;
@@ -118,12 +121,30 @@ export class ByHand {
     }
   }
 
-  /** Refreshes until every container has been examined. A refresh alone waits only 1.5 s for that. */
+  /**
+   * Refreshes until every container has been examined and every running server is shown. A refresh alone waits only
+   * 1.5 s, and a server that is too slow for its first probe is only found by a later one.
+   */
   async discover(monitor = this.monitor): Promise<void> {
-    await monitor.refresh();
-    if (!monitor.discovery.busy) return;
-    await this.until('everything is examined', async () => !monitor.discovery.busy);
-    await monitor.refresh();
+    const running = await this.docker(
+      'ps',
+      '--filter',
+      `label=t-found=${this.prefix}`,
+      '--format',
+      '{{.Names}}',
+    );
+    const servers = running
+      .split('\n')
+      .filter((name) => !isIgnored(name, [...this.ignore, ...this.notServers]));
+    await this.until('every server is shown', async () => {
+      await monitor.refresh();
+      if (monitor.discovery.busy) {
+        await this.until('everything is examined', async () => !monitor.discovery.busy);
+        await monitor.refresh();
+      }
+      const shown = this.topologies(monitor).flatMap(({ nodes }) => nodes.map((n) => n.container.name));
+      return servers.filter((name) => !shown.includes(name)).join() || true;
+    });
   }
 
   /** The topologies that include a container created here. */

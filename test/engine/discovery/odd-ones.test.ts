@@ -97,6 +97,7 @@ beforeAll(async () => {
     hand.docker('create', '--name', hand.name('stranger'), '--label', `t-found=${hand.prefix}`, IMAGE),
   ]);
   hand.ignore.push(hand.name('left-*'));
+  hand.notServers.push(hand.name('no-server'));
   await lock();
   await hand.until('it follows', async () =>
     /link_status:up/.test(await hand.cli('web-copy-1', 'INFO', 'replication')),

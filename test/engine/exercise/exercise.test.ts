@@ -132,8 +132,12 @@ test('when the master is stopped another is promoted, and it comes back as a rep
   await hand.until('nothing is wrong', async () => (await mender.rules(id)).length === 0, 60_000);
 }, 240_000);
 
-/** Starts a container of the default bridge when its address is free: others on this machine may have taken it. */
+/**
+ * Starts a container of the default bridge at its old address. Docker hands out the lowest free one, and other tests
+ * may have taken this address or released a lower one.
+ */
 async function startAt(address: string, name: string): Promise<void> {
+  let placeholders = 0;
   await hand.until(
     `${name} has its address`,
     async () => {
@@ -142,6 +146,10 @@ async function startAt(address: string, name: string): Promise<void> {
       await hand.docker('start', hand.name(name));
       if ((await hand.ip(name)) === address) return true;
       await hand.docker('stop', hand.name(name));
+      const placeholder = `placeholder-${++placeholders}`;
+      await hand.run(placeholder, '--entrypoint', 'sleep', 'redis:7.0', 'infinity');
+      if ((await hand.ip(placeholder)) === address)
+        await hand.docker('rm', '-f', '-v', hand.name(placeholder));
       return false;
     },
     90_000,

@@ -15,6 +15,8 @@ export class TopologyView implements Disposable {
   readonly tree: TopologyTree;
   readonly #view: TreeView<string>;
   readonly #parts: Disposable;
+  /** The rows that were last selected. The view's own `selection` leaves out rows that it is reloading. */
+  #selected: readonly string[] = [];
 
   constructor(
     private readonly sessions: EngineSessions,
@@ -30,7 +32,10 @@ export class TopologyView implements Disposable {
       this.#view,
       this.tree,
       this.tree.onDidBecomeParents((ids) => void this.#keepSelected(ids)),
-      this.#view.onDidChangeSelection(({ selection: [row] }) => selectRow(row)),
+      this.#view.onDidChangeSelection(({ selection }) => {
+        this.#selected = selection;
+        selectRow(selection[0]);
+      }),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
       sessions.each(({ monitor }) => {
@@ -48,7 +53,7 @@ export class TopologyView implements Disposable {
 
   /** Selects the selected row again if it is one of those that VS Code is about to replace. */
   async #keepSelected(replaced: readonly string[]): Promise<void> {
-    const [id, ...others] = this.#view.selection;
+    const [id, ...others] = this.#selected;
     if (id === undefined || others.length > 0 || !replaced.includes(id)) return;
     for (let attempt = 0; attempt < REVEAL_ATTEMPTS; attempt++) {
       // The row may have been removed meanwhile.

@@ -59,6 +59,17 @@ const STATES: readonly string[] = [
 ] satisfies ContainerState[];
 
 /**
+ * Podman's own states and their Docker equivalents. A container is `stopped` from its `die` event until Podman has
+ * cleaned up after it, so a list that follows the event often sees that state.
+ */
+const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
+  ['configured', 'created'],
+  ['initialized', 'created'],
+  ['stopping', 'running'],
+  ['stopped', 'exited'],
+]);
+
+/**
  * Reads an entry from the engine's container list. Missing fields (engines differ) become undefined. Names, images, and
  * addresses end up in paths and commands, so values that no real engine would return are discarded.
  */
@@ -74,7 +85,7 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
       id: info.Id,
       name: ownName(info) ?? shortContainerId(info.Id),
       image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
-      state: isState(info.State) ? info.State : 'dead',
+      state: isState(info.State) ? info.State : (PODMAN_STATES.get(info.State) ?? 'dead'),
       status: info.Status,
       ip: [network?.IPAddress, fixedAddress(network)].find(isAddress),
       publishedPort: published?.PublicPort,

@@ -93,6 +93,18 @@ test('an entry of the list that lacks everything but an id is still a row', () =
   expect(row.facts).toMatchObject({ name: 'abcdef', state: 'dead', ip: undefined, publishedPort: undefined });
 });
 
+test('Podman’s container states are read as their Docker equivalents', () => {
+  const stateOf = (State: string) =>
+    readContainerRow({ Id: 'abcdef', Created: 1, State } as Parameters<typeof readContainerRow>[0]).facts
+      .state;
+  expect(['configured', 'initialized', 'stopping', 'stopped'].map(stateOf)).toEqual([
+    'created',
+    'created',
+    'running',
+    'exited',
+  ]);
+});
+
 test('a running container that was disconnected from its only network is cut off from it', () => {
   const cutOffFrom = (NetworkMode: string, Networks: object | undefined, State = 'running') =>
     readContainerRow({

@@ -60,7 +60,7 @@ const STATES: readonly string[] = [
 
 /**
  * Podman's own states and their Docker equivalents. A container is `stopped` from its `die` event until Podman has
- * cleaned up after it, so a list that follows the event often sees that state.
+ * cleaned up after it, so a list that follows the event may see that state (containers/podman#28359).
  */
 const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
   ['configured', 'created'],

@@ -56,6 +56,11 @@ class Progress extends DefaultReporter {
   #files = 0;
   #done = 0;
 
+  /** How many files have no result. If a global setup fails, Vitest prints the error and reports no failed test. */
+  get unfinished(): number {
+    return this.#files - this.#done;
+  }
+
   override onTestRunStart(files: Parameters<DefaultReporter['onTestRunStart']>[0]): void {
     this.#files = files.length;
     super.onTestRunStart(files);
@@ -90,6 +95,7 @@ export async function runVitest(project: string, { filters, title, all }: TierOp
   const withoutDocker = isBuiltIn() || project === 'built-in';
   const expressions = [choice.expression, withoutDocker ? '!docker' : ''].filter(Boolean);
   const paths = choice === CORE && filters.length === 0 ? filesWithCore(project) : [...filters];
+  const progress = new Progress({ summary: false });
   const vitest = await startVitest(paths, {
     root: projectDir,
     run: true,
@@ -98,7 +104,7 @@ export async function runVitest(project: string, { filters, title, all }: TierOp
     // Combined with "and".
     tagsFilter: expressions.length > 0 ? expressions : undefined,
     passWithNoTests: true,
-    reporters: [new Progress({ summary: false })],
+    reporters: [progress],
   });
   try {
     const files = vitest.state.getTestModules();
@@ -107,6 +113,11 @@ export async function runVitest(project: string, { filters, title, all }: TierOp
     const failures = files.flatMap((file) => failuresOf(file, project, isMeant));
     for (const error of vitest.state.getUnhandledErrors())
       failures.push({ what: `outside of all tests: ${firstLine(error)}`, again: project });
+    if (progress.unfinished > 0)
+      failures.push({
+        what: `test files that did not run: ${progress.unfinished}; the error is above`,
+        again: project,
+      });
     const passed = files.flatMap((file) => [...file.children.allTests('passed')]).length;
     const unproven = files
       .flatMap((file) => [...file.children.allTests('skipped')])

@@ -1,5 +1,6 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { withLock } from './lock';
 import { run } from './run';
 import type { Say } from './say';
 
@@ -20,13 +21,16 @@ export async function installPackages(packages: readonly string[], say: Say): Pr
   // RUNLEVEL=1 keeps packages from starting their services: we start and stop what we need.
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
   say(`apt-get install ${packages.join(' ')}`);
-  if (!listsAreFresh) {
-    await run('apt-get', ['update', '-qq'], { timeoutMs: 180_000, env });
-    listsAreFresh = true;
-  }
-  await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages], {
-    timeoutMs: 600_000,
-    env,
+  // Test files that run side by side may each need a package, and apt fails if another one is at work.
+  await withLock('apt', async () => {
+    if (!listsAreFresh) {
+      await run('apt-get', ['update', '-qq'], { timeoutMs: 180_000, env });
+      listsAreFresh = true;
+    }
+    await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages], {
+      timeoutMs: 600_000,
+      env,
+    });
   });
 }
 

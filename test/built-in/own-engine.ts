@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { endBuiltInEngine } from '../../src/docker/built-in-engine';
 import { useBuiltInEngine } from '../lab/built-in-engine';
+import { programOf } from '../lab/engines/program';
 import { ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../lab/images';
 import { withLock } from '../lab/lock';
 import { cacheDir } from '../lab/paths';
@@ -22,6 +23,8 @@ async function removeRemains(): Promise<void> {
 /** A built-in engine for one run of this project, in whose tests it takes the place of Docker. It keeps its images. */
 export default async function ownEngine({ vitest }: TestProject): Promise<() => Promise<void>> {
   const images = vitest.config.tagsFilter?.includes('!all') ? CORE_IMAGES : [...LAB_IMAGES, ...MOVING_IMAGES];
+  // Tests and image builds talk to the engine with Docker's command, and no earlier tier needs it.
+  await programOf('docker', ['docker.io']);
   const ready = Promise.withResolvers<void>();
   const over = Promise.withResolvers<void>();
   const run = withLock('built-in-engine', async () => {

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { programOf } from '../../lab/engines/program';
 import { docker } from './docker';
 
 const run = promisify(execFile);
@@ -19,7 +20,8 @@ export async function mendWire(container: string, ...addresses: string[]): Promi
 
 async function route(container: string, how: 'add' | 'del', address: string): Promise<void> {
   const pid = await docker('inspect', '-f', '{{.State.Pid}}', container);
-  const words = ['nsenter', '-t', pid, '-n', 'ip', 'route', how, 'blackhole', address];
+  const ip = await programOf('ip', ['iproute2']);
+  const words = ['nsenter', '-t', pid, '-n', ip, 'route', how, 'blackhole', address];
   const [command = '', ...args] = process.getuid?.() === 0 ? words : ['sudo', '-n', ...words];
   await run(command, args);
 }

@@ -30,6 +30,7 @@ export class Swarm {
 
   static async make(size: number): Promise<Swarm> {
     await programOf('dockerd', ['docker.io']);
+    await programOf('ip', ['iproute2']);
     const made = new Swarm(mkdtempSync(join(tmpdir(), 'swarm-')), size);
     // In the first namespace, the bridge's frames would pass through the firewall of the engine there.
     await run('ip', ['netns', 'add', made.#cable], LIMITS);

@@ -32,7 +32,7 @@ import { Swarm } from '../../lab/engines/swarm';
 import { run } from '../../lab/run';
 import { deleteBackupsOf } from '../../search/backups';
 import { cli } from '../cli/command-line';
-import { CORE } from '../core';
+import { onRows } from '../core';
 import { Bed, work } from '../create/bed';
 import { ACTS } from '../data-safety/acts';
 import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/ground';
@@ -83,9 +83,10 @@ const TRIOS: Record<Shape, readonly (readonly IntendedRole[])[]> = {
   cluster: [['master'], ['replica']],
 };
 
-test.each(['replication', 'sentinel', 'cluster'] as const)(
+onRows<[Shape]>(
   'a %s topology is spread over all machines, and fails over to another machine',
-  { ...CORE, timeout: 180_000 },
+  [['cluster'], ['replication'], ['sentinel']],
+  180_000,
   async (shape) => {
     const made = await bed.create(await bed.spec(shape, IMAGE));
     expect(made.state).toBe('complete');

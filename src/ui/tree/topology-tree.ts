@@ -20,9 +20,12 @@ const QUIET_MS = 200;
 export class TopologyTree implements TreeDataProvider<string>, Disposable {
   readonly #changes = new EventEmitter<string[] | undefined>();
   readonly onDidChangeTreeData = this.#changes.event;
-  readonly #parents = new EventEmitter<readonly string[]>();
-  /** Rows that got their first children. VS Code takes them for new rows, so they are no longer selected. */
-  readonly onDidBecomeParents = this.#parents.event;
+  readonly #displaced = new EventEmitter<readonly string[]>();
+  /**
+   * Rows that VS Code may deselect. One that got its first children is a new row to it. One that moved to another
+   * parent can be missing for a moment: VS Code asks for one level at a time, and the move may fall between two levels.
+   */
+  readonly onDidDisplaceRows = this.#displaced.event;
   readonly #sessions: EngineSessions;
   readonly #parts: Disposable;
   #top: readonly Row[] = [];
@@ -64,7 +67,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     this.#parts.dispose();
     clearTimeout(this.#timer);
     this.#changes.dispose();
-    this.#parents.dispose();
+    this.#displaced.dispose();
   }
 
   #soon(): void {
@@ -75,7 +78,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   }
 
   #update(): void {
-    const [top, rows] = [this.#top, this.#rows];
+    const [top, rows, parentOf] = [this.#top, this.#rows, this.#parentOf];
     this.#setTop(topRows(this.#sessions));
     const parents = newParents(rows, this.#rows.values());
     this.#updates++;
@@ -84,7 +87,11 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     const difference = treeDifference(top, this.#top);
     if (difference === 'all') this.#changes.fire(undefined);
     else if (difference.length > 0) this.#changes.fire([...difference]);
-    if (parents.length > 0) this.#parents.fire(parents);
+    const moved = [...parentOf.keys()].filter(
+      (id) => this.#rows.has(id) && this.getParent(id) !== parentOf.get(id),
+    );
+    const displaced = [...parents, ...moved];
+    if (displaced.length > 0) this.#displaced.fire(displaced);
   }
 
   #setTop(top: readonly Row[]): void {

@@ -17,6 +17,8 @@ export class TopologyView implements Disposable {
   readonly #parts: Disposable;
   /** The rows that were last selected. The view's own `selection` leaves out rows that it is reloading. */
   #selected: readonly string[] = [];
+  /** How many calls of `#keepSelected` are running. While any is, an empty selection is VS Code's doing. */
+  #restoring = 0;
 
   constructor(
     private readonly sessions: EngineSessions,
@@ -31,9 +33,9 @@ export class TopologyView implements Disposable {
     this.#parts = Disposable.from(
       this.#view,
       this.tree,
-      this.tree.onDidBecomeParents((ids) => void this.#keepSelected(ids)),
+      this.tree.onDidDisplaceRows((ids) => void this.#keepSelected(ids)),
       this.#view.onDidChangeSelection(({ selection }) => {
-        this.#selected = selection;
+        if (selection.length > 0 || this.#restoring === 0) this.#selected = selection;
         selectRow(selection[0]);
       }),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
@@ -46,20 +48,27 @@ export class TopologyView implements Disposable {
     this.#describe();
   }
 
+  /** The selected rows, except those that VS Code is reloading. */
+  get selection(): readonly string[] {
+    return this.#view.selection;
+  }
+
   /** Selects a row if the view is visible; never opens the view or takes the focus. */
   async reveal(id: string): Promise<void> {
     if (this.#view.visible) await this.#view.reveal(id, { select: true, focus: false, expand: true });
   }
 
-  /** Selects the selected row again if it is one of those that VS Code is about to replace. */
-  async #keepSelected(replaced: readonly string[]): Promise<void> {
+  /** Selects the selected row again if it is one of those that VS Code may deselect. */
+  async #keepSelected(displaced: readonly string[]): Promise<void> {
     const [id, ...others] = this.#selected;
-    if (id === undefined || others.length > 0 || !replaced.includes(id)) return;
+    if (id === undefined || others.length > 0 || !displaced.includes(id)) return;
+    this.#restoring++;
     for (let attempt = 0; attempt < REVEAL_ATTEMPTS; attempt++) {
       // The row may have been removed meanwhile.
       await this.reveal(id).catch((error: unknown) => this.log.debug(`row ${id}: ${errorMessage(error)}`));
-      if (this.#view.selection.length > 0) return;
+      if (this.selection.length > 0) break;
     }
+    this.#restoring--;
   }
 
   dispose(): void {

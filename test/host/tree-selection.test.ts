@@ -1,0 +1,58 @@
+import { strict as assert } from 'node:assert';
+import { commands } from 'vscode';
+import type { TestApi } from '../../src/extension';
+import { eventually } from './eventually';
+import { activated } from './extension';
+import { Topologies } from './topologies';
+
+describe('the selection in the tree', function () {
+  this.timeout(90_000);
+  let api: TestApi;
+  let topologies: Topologies;
+
+  before(async () => {
+    api = await activated();
+    topologies = new Topologies(api, 21_479);
+    await commands.executeCommand('redisTopologyLab.topologies.focus');
+  });
+
+  after(() => topologies?.removeAll());
+
+  /** Runs `meanwhile` before VS Code's next request for a row's children is answered, as if the request were slow. */
+  function delayChildrenOf(parent: string, meanwhile: () => Promise<unknown>): Promise<unknown> {
+    const { tree } = api.view;
+    const original = tree.getChildren;
+    return new Promise((resolve) => {
+      const getChildren = (id?: string) => {
+        if (id !== parent) return original.call(tree, id);
+        tree.getChildren = original;
+        const waited = meanwhile();
+        resolve(waited);
+        return waited.then(() => tree.getChildren(id));
+      };
+      Object.assign(tree, { getChildren });
+    });
+  }
+
+  it('stays on a replica that is promoted while VS Code is loading the tree @all', async () => {
+    const { view, monitor } = api;
+    const topology = await topologies.make('replication', 'selection');
+    const master = await eventually('the master’s row', () => view.tree.getChildren(topology)[0]);
+    await eventually('the replicas’ rows', () => view.tree.getChildren(master).length === 2);
+    const [promoted, other] = view.tree.getChildren(master);
+    assert.ok(promoted && other);
+    const isSelected = () => view.selection.includes(promoted);
+    await view.reveal(promoted);
+    await eventually('the replica is selected', isSelected);
+
+    // VS Code has the topology's children from before the promotion and gets the master's from after it.
+    const loaded = delayChildrenOf(master, async () => {
+      await (await monitor.connectionTo(promoted)).run(['REPLICAOF', 'NO', 'ONE']);
+      await eventually('the row has moved', () => view.tree.getParent(promoted) === topology);
+    });
+    await commands.executeCommand('redisTopologyLab.stop', other);
+    await loaded;
+
+    await eventually('the new master is selected', isSelected);
+  });
+});

@@ -296,12 +296,14 @@ onServers('redis:8.0', (image) => {
     const t = await create('sentinel', image, quick);
     const cancelled = work((step, cancel) => / has received everything/.test(step) && cancel());
     await expect(runFailover(bed.monitor, t.id, undefined, cancelled)).rejects.toThrow();
-    const [leader] = t.nodes.filter((n) => n.intended === 'sentinel');
+    const [leader, candidate, voter] = t.nodes.filter((n) => n.intended === 'sentinel');
+    if (!leader || !candidate || !voter) throw new Error('no three sentinels');
     const old = headOf(t);
-    // The last one waits, so that the other gets its vote: both at once would vote for themselves, and wait for a minute.
-    const last = t.nodes.at(-1);
-    if (last) await bed.run(last, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '5000');
-    await killNodes(bed.monitor, [leader?.id ?? '', old.id], work());
+    // Only one may start a failover: two at once would each vote for themselves, then wait for a minute. With a quorum
+    // of 2 it could not start before the other does. It still needs the other's vote.
+    await bed.run(voter, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '60000');
+    await bed.run(candidate, 'SENTINEL', 'SET', t.name, 'quorum', '1');
+    await killNodes(bed.monitor, [leader.id, old.id], work());
     await bed.see(t.id, 'a new master', 20_000, (s) =>
       s.nodes.some((n) => n.id !== old.id && observedRole(n) === 'master'),
     );

@@ -19,6 +19,8 @@ export class TopologyView implements Disposable {
   #selected: readonly string[] = [];
   /** How many calls of `#keepSelected` are running. While any is, an empty selection is VS Code's doing. */
   #restoring = 0;
+  /** The row that was last expanded, until the user collapses any row. */
+  #expanded: string | undefined;
 
   constructor(
     private readonly sessions: EngineSessions,
@@ -37,6 +39,10 @@ export class TopologyView implements Disposable {
       this.#view.onDidChangeSelection(({ selection }) => {
         if (selection.length > 0 || this.#restoring === 0) this.#selected = selection;
         selectRow(selection[0]);
+      }),
+      this.#view.onDidExpandElement(({ element }) => void this.#keepExpanded(element)),
+      this.#view.onDidCollapseElement(() => {
+        this.#expanded = undefined;
       }),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
@@ -69,6 +75,20 @@ export class TopologyView implements Disposable {
       if (this.selection.length > 0) break;
     }
     this.#restoring--;
+  }
+
+  /** VS Code silently collapses a row again if it was expanded while its parent was loading (asyncDataTree.ts). */
+  async #keepExpanded(id: string): Promise<void> {
+    this.#expanded = id;
+    try {
+      // This returns once the loading has finished. The user may have changed their mind by then.
+      await this.#view.reveal(id, { select: false });
+      if (this.#expanded === id && this.#view.visible)
+        await this.#view.reveal(id, { select: false, expand: true });
+    } catch (error) {
+      // The row may have been removed meanwhile.
+      this.log.debug(`row ${id}: ${errorMessage(error)}`);
+    }
   }
 
   dispose(): void {

@@ -5,18 +5,25 @@ import { eventually } from './eventually';
 import { activated } from './extension';
 import { Topologies } from './topologies';
 
-describe('the selection in the tree', function () {
+describe('while VS Code is loading the tree', function () {
   this.timeout(90_000);
   let api: TestApi;
   let topologies: Topologies;
 
-  before(async () => {
+  beforeEach(async () => {
     api = await activated();
     topologies = new Topologies(api, 21_479);
     await commands.executeCommand('redisTopologyLab.topologies.focus');
   });
 
-  after(() => topologies?.removeAll());
+  afterEach(() => topologies.removeAll());
+
+  /** Extensions cannot ask whether a row is expanded, but the keyboard only reaches rows that are shown. */
+  async function selectLastRow(): Promise<readonly string[]> {
+    for (const command of ['list.clear', 'list.focusLast', 'list.toggleSelection'])
+      await commands.executeCommand(command);
+    return api.view.selection;
+  }
 
   /** Runs `meanwhile` before VS Code's next request for a row's children is answered, as if the request were slow. */
   function delayChildrenOf(parent: string, meanwhile: () => Promise<unknown>): Promise<unknown> {
@@ -34,7 +41,7 @@ describe('the selection in the tree', function () {
     });
   }
 
-  it('stays on a replica that is promoted while VS Code is loading the tree @all', async () => {
+  it('a replica that is promoted stays selected @all', async () => {
     const { view, monitor } = api;
     const topology = await topologies.make('replication', 'selection');
     const master = await eventually('the master’s row', () => view.tree.getChildren(topology)[0]);
@@ -54,5 +61,28 @@ describe('the selection in the tree', function () {
     await loaded;
 
     await eventually('the new master is selected', isSelected);
+  });
+
+  it('a row that the user expands stays expanded @all', async () => {
+    const { view } = api;
+    const topology = await topologies.make('sentinel', 'expansion');
+    await eventually('the rows', () => view.tree.getChildren(topology).length === 2);
+    const [master, sentinels] = view.tree.getChildren(topology);
+    assert.ok(master && sentinels);
+    const replica = await eventually('a replica’s row', () => view.tree.getChildren(master)[0]);
+    await commands.executeCommand('redisTopologyLab.topologies.focus');
+    await eventually('the sentinels are the last row', async () =>
+      (await selectLastRow()).includes(sentinels),
+    );
+
+    const loaded = delayChildrenOf(master, async () => commands.executeCommand('list.expand'));
+    await commands.executeCommand('redisTopologyLab.pause', replica);
+    await loaded;
+    await commands.executeCommand('redisTopologyLab.unpause', replica);
+
+    // Until VS Code has finished loading, the row is expanded either way, but has no children.
+    await eventually('a sentinel is the last row', async () =>
+      (await selectLastRow()).some((id) => view.tree.getParent(id) === sentinels),
+    );
   });
 });

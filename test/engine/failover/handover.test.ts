@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
 import { planFailover } from '../../../src/domain/failover/plan-failover';
 import { Cancelled, errorMessage, Failure } from '../../../src/domain/failure';
+import { parseInfo } from '../../../src/domain/parse/info';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
@@ -190,6 +191,11 @@ describe.each(SHAPES)('%s: nothing changes and writers go on', (shape) => {
     expect(seen.waitedMs).toBeLessThan(WAIT_AT_MOST_MS);
     expect(seen.lost).toBe(0);
     await unchanged();
+    // TCP doubles its delay after each lost packet, so replication may resume as late as the fault was long.
+    const offsetOf = async (n: NodeSnapshot) =>
+      Number(parseInfo(String(await bed.run(n, 'INFO', 'replication'))).get('master_repl_offset'));
+    const written = await offsetOf(before);
+    await expect.poll(() => offsetOf(chosen), { timeout: 40_000 }).toBeGreaterThanOrEqual(written);
     await bed.see(t.id, 'recovered', 30_000, (s) => topologyHealth(s).level === 'ok');
     const after = await underWrite(bed.monitor, t.id, 300, () =>
       runFailover(bed.monitor, t.id, chosen.id, work()),

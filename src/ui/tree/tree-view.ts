@@ -4,23 +4,15 @@ import type { Log } from '../../domain/log';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { EngineSessions } from '../../monitor/engine-sessions';
 import { t } from '../localize';
+import { RowKeeper } from './row-keeper';
 import { selectRow } from './selection';
 import { TopologyTree } from './topology-tree';
-
-/** VS Code silently drops a `reveal` that a refresh overtakes, and a failover causes several refreshes in a row. */
-const REVEAL_ATTEMPTS = 5;
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyView implements Disposable {
   readonly tree: TopologyTree;
   readonly #view: TreeView<string>;
   readonly #parts: Disposable;
-  /** The rows that were last selected. The view's own `selection` leaves out rows that it is reloading. */
-  #selected: readonly string[] = [];
-  /** How many calls of `#keepSelected` are running. While any is, an empty selection is VS Code's doing. */
-  #restoring = 0;
-  /** The row that was last expanded, until the user collapses any row. */
-  #expanded: string | undefined;
 
   constructor(
     private readonly sessions: EngineSessions,
@@ -35,15 +27,8 @@ export class TopologyView implements Disposable {
     this.#parts = Disposable.from(
       this.#view,
       this.tree,
-      this.tree.onDidDisplaceRows((ids) => void this.#keepSelected(ids)),
-      this.#view.onDidChangeSelection(({ selection }) => {
-        if (selection.length > 0 || this.#restoring === 0) this.#selected = selection;
-        selectRow(selection[0]);
-      }),
-      this.#view.onDidExpandElement(({ element }) => void this.#keepExpanded(element)),
-      this.#view.onDidCollapseElement(() => {
-        this.#expanded = undefined;
-      }),
+      new RowKeeper(this.#view, this.tree.onDidDisplaceRows, log),
+      this.#view.onDidChangeSelection(({ selection }) => selectRow(selection[0])),
       this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
       sessions.each(({ monitor }) => {
@@ -62,33 +47,6 @@ export class TopologyView implements Disposable {
   /** Selects a row if the view is visible; never opens the view or takes the focus. */
   async reveal(id: string): Promise<void> {
     if (this.#view.visible) await this.#view.reveal(id, { select: true, focus: false, expand: true });
-  }
-
-  /** Selects the selected row again if it is one of those that VS Code may deselect. */
-  async #keepSelected(displaced: readonly string[]): Promise<void> {
-    const [id, ...others] = this.#selected;
-    if (id === undefined || others.length > 0 || !displaced.includes(id)) return;
-    this.#restoring++;
-    for (let attempt = 0; attempt < REVEAL_ATTEMPTS; attempt++) {
-      // The row may have been removed meanwhile.
-      await this.reveal(id).catch((error: unknown) => this.log.debug(`row ${id}: ${errorMessage(error)}`));
-      if (this.selection.length > 0) break;
-    }
-    this.#restoring--;
-  }
-
-  /** VS Code silently collapses a row again if it was expanded while its parent was loading (asyncDataTree.ts). */
-  async #keepExpanded(id: string): Promise<void> {
-    this.#expanded = id;
-    try {
-      // This returns once the loading has finished. The user may have changed their mind by then.
-      await this.#view.reveal(id, { select: false });
-      if (this.#expanded === id && this.#view.visible)
-        await this.#view.reveal(id, { select: false, expand: true });
-    } catch (error) {
-      // The row may have been removed meanwhile.
-      this.log.debug(`row ${id}: ${errorMessage(error)}`);
-    }
   }
 
   dispose(): void {

@@ -148,9 +148,20 @@ export class Workbench {
     return offered.map((item) => item.trim()).filter((item) => item !== '');
   }
 
+  /**
+   * VS Code closes a menu that opens just as the tree finishes loading: the tree learns from a timer that it has lost
+   * the focus, and until then takes it back (treeView.ts, doRefresh). No extension can prevent that, so a user clicks
+   * again. A menu that is missing for any other reason fails the test.
+   */
   private async openMenu(row: Locator): Promise<void> {
-    await row.click({ button: 'right' });
-    await this.menuItems().first().waitFor();
+    for (let tries = 0; tries < 4; tries++) {
+      const treeTookFocus = await this.page.evaluateHandle(watchFocusLeavingMenu);
+      await row.click({ button: 'right' });
+      if (!(await treeTookFocus.evaluate((ask) => ask()))) return this.menuItems().first().waitFor();
+      console.warn(`VS Code closed the menu of ${row}; opening it again`);
+      await this.menuItems().first().waitFor({ state: 'hidden' });
+    }
+    throw new Error(`the tree closes the menu of ${row} each time it opens`);
   }
 
   /** The items of the open context menu, without the window's own menu button. */
@@ -249,4 +260,21 @@ async function becomes(what: Locator, state: 'visible' | 'hidden', withinMs: num
     // Not yet: the caller tries again and reports it in the end.
     return false;
   }
+}
+
+/** Runs in the page. The returned function stops watching and says whether a tree took the focus from a menu. */
+function watchFocusLeavingMenu(): () => Promise<boolean> {
+  let taken = false;
+  const onFocus = ({ target, relatedTarget }: FocusEvent) => {
+    const within = (node: unknown, selector: string) =>
+      node instanceof Element && node.closest(selector) !== null;
+    taken ||= within(relatedTarget, '.monaco-menu') && within(target, '.customview-tree');
+  };
+  document.addEventListener('focusin', onFocus);
+  return async () => {
+    // Timers fire in order, so after this one the tree knows that it has lost the focus.
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    document.removeEventListener('focusin', onFocus);
+    return taken;
+  };
 }

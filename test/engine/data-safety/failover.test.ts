@@ -297,10 +297,10 @@ onServers('redis:8.0', (image) => {
     const cancelled = work((step, cancel) => / has received everything/.test(step) && cancel());
     await expect(runFailover(bed.monitor, t.id, undefined, cancelled)).rejects.toThrow();
     const [leader, candidate, voter] = t.nodes.filter((n) => n.intended === 'sentinel');
-    if (!leader || !candidate || !voter) throw new Error('no three sentinels');
+    if (!leader || !candidate || !voter) throw new Error('expected three sentinels');
     const old = headOf(t);
-    // Only one may start a failover: two at once would each vote for themselves, then wait for a minute. With a quorum
-    // of 2 it could not start before the other does. It still needs the other's vote.
+    // If both sentinels started a failover, each would vote for itself and then wait a minute. So only the candidate
+    // notices the failure, and a quorum of 1 lets it start alone. It still needs the voter's vote.
     await bed.run(voter, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '60000');
     await bed.run(candidate, 'SENTINEL', 'SET', t.name, 'quorum', '1');
     await killNodes(bed.monitor, [leader.id, old.id], work());

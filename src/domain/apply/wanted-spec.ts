@@ -1,0 +1,53 @@
+import { Failure } from '../failure';
+import { majorityOf } from '../scaling/sizes';
+import type { Spec } from '../spec';
+import { text } from '../text';
+import { normalizeFields, specFromFields, type TopologyFields } from '../topology-fields';
+import { SHAPE_SCHEMAS, SHAPES } from '../topology-schema';
+
+/** What a topology should become. */
+export interface ApplyRequest {
+  /** As in a topology file. Null resets a field to its default. */
+  readonly fields: TopologyFields;
+  /** Whether omitted fields get their defaults, as in a file, or stay as they are. */
+  readonly omitted: 'default' | 'keep';
+}
+
+/**
+ * Fields that stay as they are even if a file omits them. The default image changes with our releases, and the others may
+ * have been decided at creation: by a password that was given, or by what the engine can reach.
+ */
+const DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
+
+/** Ports that were taken have been replaced by others, and the name only selects the topology. */
+const NEVER_COMPARED = ['name', 'firstPort', 'firstSentinelPort'];
+
+/** The spec that a request asks for. @throws Failure that says which fields are wrong and why */
+export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
+  if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
+    throw new Failure(text('The changes must be an object, such as {0}.', '{ "replicas": 3 }'));
+  const given = normalizeFields(fields);
+  const shape = SHAPES.find((one) => one === given.shape) ?? current.shape;
+  const pick = (isKept: (field: string) => boolean): Record<string, unknown> =>
+    Object.fromEntries(
+      Object.entries(current).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape && isKept(field)),
+    );
+  const kept = pick(
+    (field) => DECIDED_AT_CREATION.includes(field) || (omitted === 'keep' && fields[field] !== null),
+  );
+  if (shape === 'cluster' && ('replicas' in given || 'replicasPerMaster' in given)) {
+    delete kept.replicas;
+    delete kept.replicasPerMaster;
+  }
+  if ((given.auth ?? kept.auth) !== 'users') delete kept.appRights;
+  if (omitted === 'keep' && shape === 'sentinel' && typeof given.sentinels === 'number')
+    kept.quorum = quorumFor(current, given.sentinels);
+  const fixed = pick((field) => NEVER_COMPARED.includes(field));
+  return specFromFields({ shape, ...kept, ...given, ...fixed }, current.name);
+}
+
+/** A quorum that was a majority stays one. Any other stays the same, up to the number of sentinels. */
+function quorumFor(current: Spec, sentinels: number): number {
+  const isOwn = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);
+  return Math.max(1, isOwn ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
+}

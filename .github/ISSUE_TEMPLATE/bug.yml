@@ -14,7 +14,7 @@ body:
     attributes:
       label: Diagnostics
       description: >-
-        Run “Redis Topology: Copy Diagnostics” from the Command Palette, and paste the result. It contains versions, nodes,
+        Run “Redis Topologies: Copy Diagnostics” from the Command Palette, and paste the result. It contains versions, nodes,
         findings and each node's own view, including the names and addresses of your containers, but no secrets.
       placeholder: If this is not about a topology, enter the version of the extension.
     validations:
@@ -24,7 +24,7 @@ body:
     attributes:
       label: Log
       description: >-
-        The lines that “Redis Topology: Show Extension Log” shows from the time of the problem. They contain no secrets.
+        The lines that “Redis Topologies: Show Extension Log” shows from the time of the problem. They contain no secrets.
       render: text
   - type: input
     id: editor

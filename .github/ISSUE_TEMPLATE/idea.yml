@@ -18,5 +18,5 @@ body:
     attributes:
       label: Diagnostics
       description: >-
-        If the extension should detect or repair something, run “Redis Topology: Copy Diagnostics” while the problem exists,
+        If the extension should detect or repair something, run “Redis Topologies: Copy Diagnostics” while the problem exists,
         and paste the result. It contains no secrets.

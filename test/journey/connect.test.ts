@@ -26,7 +26,7 @@ journey(
     const choose = (...path: [string, ...string[]]) =>
       workbench.chooseFromMenu(rowOf(workbench, name), ...path);
 
-    await choose('Connect and Export', 'Copy Connection Code…');
+    await choose('Connect', 'Copy Connection Code…');
     await quickInput.row('redis-py').waitFor();
     await picture('1-clients');
     await quickInput.choose('ioredis');
@@ -44,7 +44,7 @@ journey(
     }
     await workbench.clearNotifications();
 
-    await choose('Connect and Export', 'Set REDIS_URL in New Terminals…');
+    await choose('Connect', 'Set REDIS_URL in New Terminals…');
     await quickInput.choose('Without the password');
     await workbench.notification('Set in new terminals').waitFor();
     await workbench.runCommand('Terminal: Create New Terminal');
@@ -55,7 +55,7 @@ journey(
     await workbench.runCommand('View: Toggle Terminal');
     await workbench.clearNotifications();
 
-    await choose('Connect and Export', 'Export Topology…');
+    await choose('Export', 'Export Topology…');
     await quickInput.choose('Shell script');
     await eventually('the script is shown', 20_000, async () => {
       const script = await wholeDocument(workbench);
@@ -63,7 +63,7 @@ journey(
     });
     await picture('3-script');
 
-    await choose('Connect and Export', 'Export Topology…');
+    await choose('Export', 'Export Topology…');
     await quickInput.choose('Compose file');
     await quickInput.widget.getByText('Export Here').waitFor();
     await picture('4-folder');

@@ -50,7 +50,7 @@ journey(
     await seeRow(workbench, orders.name, 'healthy');
     const { firstPort } = ground.ports();
 
-    await workbench.runCommand('Redis Topology: Show Another Engine…');
+    await workbench.runCommand('Redis Topologies: Show Another Engine…');
     await workbench.quickInput.row('beside').waitFor();
     await picture('1-choose');
     await workbench.quickInput.choose('beside');
@@ -82,7 +82,7 @@ journey(
     await picture('4-dashboard');
 
     // Without a row, topologies of both engines are offered, each with its engine.
-    await workbench.runCommand('Redis Topology: Verify');
+    await workbench.runCommand('Redis Topologies: Verify');
     await workbench.quickInput.row(orders.name).filter({ hasText: 'first' }).waitFor();
     await workbench.quickInput.row(name).filter({ hasText: 'beside' }).waitFor();
     await picture('5-pick');
@@ -90,7 +90,7 @@ journey(
     await workbench.tab(`${name} verified`).waitFor();
 
     // Something new: on which engine is asked first.
-    await workbench.runCommand('Redis Topology: Create Topology…');
+    await workbench.runCommand('Redis Topologies: Create Topology…');
     await workbench.quickInput.row('first').waitFor();
     await workbench.quickInput.choose('beside');
     await (await Wizard.here(workbench)).box.escape();

@@ -21,7 +21,7 @@ journey(
     await there.seen(dashboard, '2-handed-over');
 
     const back = new Handover(me, topology, replica, master);
-    await workbench.runCommand('Redis Topology: Failover…');
+    await workbench.runCommand('Redis Topologies: Failover…');
     await workbench.quickInput.row(topology.name).first().waitFor();
     await workbench.quickInput.choose(topology.name);
     await back.chooseReplica();

@@ -33,7 +33,7 @@ journey(
     await seeTerminal(workbench, '"yes"');
     await picture('2-terminal');
 
-    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect and Export', 'Export CA Certificate…');
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect', 'Export CA Certificate…');
     await quickInput.input.waitFor();
     await quickInput.accept();
     const file = join(editor.server.profile.workspaceDir, `${name}-ca.crt`);

@@ -24,7 +24,7 @@ journey(
     const folder = editor.server.profile.workspaceDir;
     const file = join(folder, `${name}.redis-topology.json`);
 
-    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect and Export', 'Save as File…');
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Export', 'Save as File…');
     await quickInput.input.waitFor();
     await quickInput.accept();
     await workbench.tab(`${name}.redis-topology.json`).waitFor();

@@ -15,7 +15,7 @@ export class Wizard {
   }
 
   /** Opens the wizard from the palette. */
-  static async open(workbench: Workbench, command = 'Redis Topology: Create Topology…'): Promise<Wizard> {
+  static async open(workbench: Workbench, command = 'Redis Topologies: Create Topology…'): Promise<Wizard> {
     await workbench.runCommand(command);
     return Wizard.here(workbench);
   }

@@ -51,7 +51,10 @@ test('all three parts are found, and each fault is named', async () => {
     'sentinel-2 exited',
     'sentinel-3 exited',
   ]);
-  expect(await mender.rules(group.id)).toEqual(['unmonitored-name', 'unwritable-file']);
+  const found = await mender.wrong(group.id);
+  const causes = found.filter((f) => f.causedBy === undefined).map((f) => f.rule);
+  expect(new Set(causes)).toEqual(new Set(['unmonitored-name', 'unwritable-file']));
+  expect(new Set(found.filter((f) => f.causedBy).map((f) => f.rule))).toEqual(new Set(['exited']));
   const cluster = hand.of('7000');
   expect(cluster.nodes.map((n) => observedRole(n))).toEqual([
     'master',

@@ -40,7 +40,8 @@ const session = new EngineSession({
   isMoving,
 });
 const { history, timeline, diagnostics } = session;
-const context = {
+const context: Application = {
+  at: () => context,
   monitor: bed.monitor,
   diagnostics,
   sessions: new EngineSessions(() => session),
@@ -85,8 +86,10 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
   if (other) {
     await bed.run(other, 'CONFIG', 'SET', 'masterauth', 'wrong-word-9');
     await bed.run(other, 'CLIENT', 'KILL', 'TYPE', 'MASTER');
+    const container = (await bed.engine()).docker.getContainer(other.container.id);
+    await expect.poll(async () => String(await container.logs({ stdout: true }))).toContain('WRONGPASS');
+    await bed.monitor.askAll(id);
   }
-  await new Promise((resolve) => setTimeout(resolve, 1500));
   if (one) await startNodes(bed.monitor, [one.id], steps);
 }
 

@@ -18,10 +18,30 @@ export const SLOW_CORE = { tags: ['core', 'slow'] };
 /** Options of tests that need what the built-in engine cannot do. */
 export const DOCKER = { tags: ['docker'] };
 
-/** Declares the same tests for every server. `npm test` considers only those for the server `quick`. */
-export function onServers(quick: Server, declare: (image: Server) => void): void {
-  for (const image of SERVERS)
+/** Versions that share their replication and failover code, for the most part; the newest comes first. */
+const FAMILIES: readonly (readonly [Server, ...Server[]])[] = [
+  ['redis:7.0'],
+  ['redis:8.6', 'redis:8.0'],
+  ['valkey/valkey:9.1', 'valkey/valkey:8.1'],
+];
+
+function declareOn(images: readonly Server[], quick: Server, declare: (image: Server) => void): void {
+  for (const image of images)
     describe(`on ${image}`, { tags: image === quick ? [] : ['all'] }, () => declare(image));
+}
+
+/**
+ * Declares the same tests for one server of each family, or with LAB_SERVERS=all for every server. `npm test` considers
+ * only those for the server `quick`.
+ */
+export function onServers(quick: Server, declare: (image: Server) => void): void {
+  const some = FAMILIES.map((family) => (family.includes(quick) ? quick : family[0]));
+  declareOn(process.env.LAB_SERVERS === 'all' ? SERVERS : some, quick, declare);
+}
+
+/** Like {@link onServers}, for what differs within a family: forming a cluster, handing over, and moving slots. */
+export function onEveryServer(quick: Server, declare: (image: Server) => void): void {
+  declareOn(SERVERS, quick, declare);
 }
 
 /** Declares a test for every row; the row's first values go into its title. `npm test` runs only the first row. */

@@ -6,13 +6,13 @@ import { observedRole, ownSlots, topologyStructure } from '../../../src/domain/t
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { onServers } from '../core';
+import { onEveryServer } from '../core';
 import { Bed, node, work } from './bed';
 
 const bed = new Bed();
 afterAll(() => bed.dispose());
 
-onServers('redis:8.0', (image) => {
+onEveryServer('redis:8.0', (image) => {
   test('replication: roles and offsets are seen, a key written on the master is read on each replica', async () => {
     const t = await bed.create(await bed.spec('replication', image));
     expect(render(topologyHealth(t).sentence)).toBe(`${t.nodes[0]?.name} is master; 2 of 2 replicas in sync`);

@@ -13,7 +13,7 @@ import type { NodeHandle } from '../../../src/operations/node-handle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { NodeConnection } from '../../../src/redis/connection';
-import { onServers } from '../core';
+import { onEveryServer } from '../core';
 import { Bed, work } from './bed';
 
 const bed = new Bed();
@@ -40,7 +40,7 @@ function member(engine: Engine, n: NodeSnapshot): NodeHandle {
   };
 }
 
-onServers('valkey/valkey:8.1', (image) => {
+onEveryServer('valkey/valkey:8.1', (image) => {
   test('where a server refuses its nodes.conf, the cluster is formed by commands, and the log says so', async () => {
     const spec = (await bed.spec('cluster', image)) as ClusterSpec;
     const t = await bed.create(spec);

@@ -14,7 +14,7 @@ import { finishMigration, undoMigration } from '../../../src/operations/migratio
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { NodeConnection } from '../../../src/redis/connection';
-import { onServers } from '../core';
+import { onEveryServer } from '../core';
 import { work } from '../create/bed';
 import { fillSlot } from '../failover/fill-slot';
 import { firstSlots, master, moveOf, seen } from '../migration/ground';
@@ -25,7 +25,7 @@ const { bed, create } = layGround();
 /** So that no replica takes over from a master that stands still. */
 const PATIENT = { nodeTimeoutMs: 60_000 };
 
-onServers('redis:8.0', (image) => {
+onEveryServer('redis:8.0', (image) => {
   test('what a client deletes or changes while the target of a move stands still stays so', async () => {
     const t = await create('cluster', image, { ...PATIENT, auth: 'password' });
     const [from, to] = [master(t, 0), master(t, 1)];

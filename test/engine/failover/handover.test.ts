@@ -15,12 +15,17 @@ import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
 import { ensureImages } from '../../lab/images';
-import { CORE, DOCKER, onServers, SLOW_CORE } from '../core';
+import { CORE, DOCKER, onEveryServer, SLOW_CORE } from '../core';
 import { Bed, node, work } from '../create/bed';
+import { Watch } from '../findings/watch';
 
 const run = promisify(execFile);
 const bed = new Bed();
-afterAll(() => bed.dispose());
+const watch = new Watch(bed);
+afterAll(async () => {
+  watch.dispose();
+  await bed.dispose();
+});
 
 /**
  * For how long writers may wait, ms. The bench demands what we promise; here a busy machine may stall. What would be wrong
@@ -75,14 +80,16 @@ test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause 
   expect(seen.waitedMs).toBeLessThan(WAIT_AT_MOST_MS);
 });
 
-onServers('redis:8.0', (image) => {
+onEveryServer('redis:8.0', (image) => {
   for (const shape of SHAPES)
     test(
-      `${shape}: the chosen replica is master, nothing is lost, writers wait within the bound`,
+      `${shape}: the chosen replica is master, nothing is lost, writers wait within the bound, and there is no finding`,
       // In `npm test`, a journey and the Swarm tests fail over the other shapes.
       { replication: CORE, sentinel: SLOW_CORE, cluster: {} }[shape],
       async () => {
         const t = await bed.create(await bed.spec(shape, image));
+        await watch.expect(t.id, []);
+        expect(watch.told(t.id)).toEqual([]);
         const chosen = lastReplica(t.id);
         const seen = await underWrite(bed.monitor, t.id, 500, () =>
           runFailover(bed.monitor, t.id, chosen.id, work()),
@@ -107,6 +114,7 @@ onServers('redis:8.0', (image) => {
             Array.from({ length: 3 }, () => `${chosen.port} 1 master`),
           );
         }
+        await watch.expect(t.id, [], 45_000);
         await removeTopology(bed.monitor, t.id, work());
       },
     );

@@ -5,7 +5,7 @@ import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { fill, tags } from '../../bench/reshard/slot-data';
-import { onServers } from '../core';
+import { onEveryServer } from '../core';
 import { Bed, work } from '../create/bed';
 import { firstSlots, harm, master, moveOf, plant, UNHARMED } from './ground';
 
@@ -15,7 +15,7 @@ afterAll(() => bed.dispose());
 const KEYS = 2;
 const BIG = 3_000_000;
 
-onServers('redis:7.0', (image) => {
+onEveryServer('redis:7.0', (image) => {
   test('a key on both sides, big keys and keys that are no text', async () => {
     const t = await bed.create(await bed.spec('cluster', image));
     await fill(bed.monitor, t, KEYS);

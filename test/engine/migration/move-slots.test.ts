@@ -6,7 +6,7 @@ import { Migrations } from '../../../src/operations/migration/running-migrations
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { fill } from '../../bench/reshard/slot-data';
 import { SteadyClient } from '../../bench/reshard/steady-client';
-import { CORE, onServers } from '../core';
+import { CORE, onEveryServer } from '../core';
 import { Bed, work } from '../create/bed';
 import { fillSlot } from '../failover/fill-slot';
 import { ATOMIC, firstSlots, harm, master, moveOf, seen, UNHARMED } from './ground';
@@ -17,7 +17,7 @@ afterAll(() => bed.dispose());
 const KEYS = 4;
 const PASSWORD = 'p "w\\d';
 
-onServers('valkey/valkey:9.1', (image) => {
+onEveryServer('valkey/valkey:9.1', (image) => {
   test(
     '500 slots of two masters go to the third key by key, a client working all the while',
     CORE,

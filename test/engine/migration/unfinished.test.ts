@@ -12,7 +12,7 @@ import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { fill } from '../../bench/reshard/slot-data';
-import { onServers } from '../core';
+import { onEveryServer } from '../core';
 import { Bed, node, work } from '../create/bed';
 import { Mender } from '../repair/mend';
 import { firstSlots, harm, leave, master, moveOf, seen, UNHARMED } from './ground';
@@ -59,7 +59,7 @@ const inSync = (id: string) =>
 const withOpenSlots = ({ nodes }: TopologySnapshot) =>
   nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
-onServers('redis:8.0', (image) => {
+onEveryServer('redis:8.0', (image) => {
   test('open slots are seen, and finished or given back, whatever state they were left in', async () => {
     const t = await bed.create(await bed.spec('cluster', image));
     await fill(bed.monitor, t, KEYS);

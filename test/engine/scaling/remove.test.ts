@@ -14,7 +14,7 @@ import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-n
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { fill } from '../../bench/reshard/slot-data';
-import { CORE, onServers } from '../core';
+import { CORE, onEveryServer } from '../core';
 import { Bed, node, work } from '../create/bed';
 import { harm, UNHARMED } from '../migration/ground';
 import { whileWriting } from './cluster-writer';
@@ -44,7 +44,7 @@ async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]):
 const master = (id: string) => node(bed.get(id), (n) => observedRole(n) === 'master');
 const replica = (id: string) => node(bed.get(id), (n) => observedRole(n) === 'replica');
 
-onServers('valkey/valkey:9.1', (image) => {
+onEveryServer('valkey/valkey:9.1', (image) => {
   test('cluster, with a client writing: a shard is added and gets its share; a master is drained and goes', async () => {
     const t = await bed.create(await bed.spec('cluster', image, { auth: 'password' }), { password: 'p w"1' });
     const kept = await whileWriting(bed, t.id, async () => {

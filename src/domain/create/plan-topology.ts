@@ -103,6 +103,8 @@ interface PlanInput {
   readonly machines?: readonly string[];
   /** Returns 40 new random hex digits on each call, for cluster node ids and shard ids. */
   readonly randomId: () => string;
+  /** The nodes are to be connected by hand, so those of a cluster start without knowing each other. */
+  readonly unconnected?: boolean | undefined;
 }
 
 /**
@@ -117,6 +119,10 @@ export function planTopology(input: PlanInput): Plan {
     (node, i): AddressedNode => ({ ...node, address: addresses[i] ?? '' }),
   );
   const places = placeNodes(addressed, input.machines ?? []);
+  if (spec.shape === 'cluster' && input.unconnected) {
+    const nodes = places.map((place) => planNode(place, input, spec.nodeTimeoutMs));
+    return { id, spec, network: spec.name, nodes };
+  }
   const clusterNodes = spec.shape === 'cluster' ? clusterMembers(places, spec.masters, input.randomId) : [];
   const nodes = places.map((place, i): PlannedNode => {
     const member = clusterNodes[i];

@@ -35,7 +35,9 @@ import type { NodeConnection } from '../../redis/connection';
 import { removeByLabel } from '../remove-topology';
 import { newAuthority, reachedAt } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
+import { settleAll } from '../wait';
 import { checkNetwork } from './check-network';
+import { waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
 import {
   demandTls,
@@ -57,6 +59,8 @@ interface CreationOptions {
   readonly id?: string;
   /** The machines of a Swarm that get nodes; by default, all that respond. */
   readonly machines?: readonly string[] | undefined;
+  /** Only starts the servers, for someone who connects them by hand. */
+  readonly unconnected?: boolean;
 }
 
 /**
@@ -69,7 +73,7 @@ export async function createTopology(
   spec: Spec,
   given: Secrets,
   operation: OperationContext,
-  { file, id = randomUUID(), machines }: CreationOptions = {},
+  { file, id = randomUUID(), machines, unconnected = false }: CreationOptions = {},
 ): Promise<{ id: string }> {
   const engine = await monitor.connect();
   const places = machines ?? engine.machines;
@@ -88,7 +92,7 @@ export async function createTopology(
   try {
     const network = { labels: { topology: id, name: spec.name, file }, encrypted: containers.encryptNetwork };
     const [plan, start] = await allOrFirstError([
-      prepare(engine, places, network, spec, secrets, operation),
+      prepare(engine, { machines: places, unconnected }, network, spec, secrets, operation),
       serverStartOf(engine, spec.image, operation.signal),
     ]);
     if (sharesNetwork(spec)) {
@@ -104,10 +108,13 @@ export async function createTopology(
     const launching = { ...plan, topologyId: id, file, start, containers, addition: undefined };
     const nodes = await launchNodes(engine, launching, secrets, operation, connections);
     await checkNetwork(engine, nodes, [], operation);
-    if (nodes.length > 1) operation.step(text('Connecting {0} nodes', nodes.length));
-    await configureServers(engine, nodes, spec, loginAs(secrets, 'sentinel'), operation, monitor.log);
-    operation.step(text('Checking that it is ready'));
-    assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
+    if (unconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+    else {
+      if (nodes.length > 1) operation.step(text('Connecting {0} nodes', nodes.length));
+      await configureServers(engine, nodes, spec, loginAs(secrets, 'sentinel'), operation, monitor.log);
+      operation.step(text('Checking that it is ready'));
+      assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
+    }
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await markComplete(engine, made);
     throwIfCancelled(operation.signal);
@@ -145,7 +152,7 @@ function refuseBadSpec(monitor: EngineMonitor, machines: readonly string[], spec
 /** Creates the network, and the plan with addresses in it. */
 async function prepare(
   engine: Engine,
-  machines: readonly string[],
+  layout: { readonly machines: readonly string[]; readonly unconnected: boolean },
   { labels, encrypted }: { readonly labels: TopologyLabels; readonly encrypted: boolean | undefined },
   spec: Spec,
   secrets: Secrets,
@@ -176,7 +183,7 @@ async function prepare(
     secrets,
     server,
     addresses,
-    machines,
+    ...layout,
     randomId: () => randomBytes(20).toString('hex'),
   });
 }

@@ -77,6 +77,7 @@ test(
     try {
       const app = { monitor, timeline, log: monitor.log } as Application;
       const watching = watchPrograms(app, t, new AbortController().signal);
+      // The failure comes well after the watch has begun, which looks back from when it notices one.
       await sleep(3000);
       const master = topologyStructure(t).shards[0]?.master;
       await killContainer(await bed.engine(), master?.container.id ?? '', 'SIGKILL');

@@ -124,10 +124,15 @@ test('a failover that several windows have watched is one entry', async () => {
   const topology = await bed.create(await bed.spec('sentinel', 'redis:8.0', quickFailover(3000)));
   const apps = [await openWindow(topology.id), await openWindow(topology.id)];
   // The connections to the sentinels are made when somebody looks.
-  await new Promise((resolve) => setTimeout(resolve, 1000));
+  for (const sentinel of topology.nodes.filter((n) => n.intended === 'sentinel')) {
+    const subscribers = async () =>
+      String(await bed.run(sentinel, 'CLIENT', 'LIST')).match(/ psub=[1-9]/g)?.length ?? 0;
+    await expect.poll(subscribers).toBeGreaterThanOrEqual(apps.length);
+  }
   const old = node(topology, (n) => observedRole(n) === 'master');
   await killNodes(bed.monitor, [old.id], work());
   for (const app of apps) await see(app, topology, `${old.name} → `);
+  // Time for both windows to store their version, which must not become a second entry.
   await new Promise((resolve) => setTimeout(resolve, 12_000));
   const later = await openWindow(topology.id);
   await see(later, topology, `${old.name} → `);

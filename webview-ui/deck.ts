@@ -1,7 +1,7 @@
 import { publishedAt } from '../src/domain/addresses';
 import { isStopped } from '../src/domain/capabilities';
 import { failoverCourses } from '../src/domain/failover/failover-progress';
-import { formatBytes, formatDuration } from '../src/domain/format';
+import { formatBytes } from '../src/domain/format';
 import { isBeingDemoted, troubles } from '../src/domain/node-health';
 import { openSlots } from '../src/domain/slots/slot-owners';
 import type { Answer, TopologyState } from '../src/domain/snapshot';
@@ -12,7 +12,7 @@ import { iconButton, textButton } from './controls';
 import { cell, type Deck, type Tone, told } from './deck-parts';
 import { type Child, el, type VNode } from './elements';
 import { type IconName, icon } from './icons';
-import { clock, localize, number, t } from './l10n';
+import { clock, duration, localize, number, t } from './l10n';
 import { migrationDeck } from './migration/progress';
 import { totalSparkline } from './pulse';
 import { findingsButton } from './rail/findings';
@@ -61,7 +61,7 @@ function content(scene: Scene): Deck {
     const exit = scene.findings.find(({ brief, nodes }) => brief && lost && nodes.includes(lost.id));
     const cause = exit?.what ?? outage.cause;
     const whatToDo = exit?.remedy.kind === 'advice' && !isFailingOver ? exit.remedy.text : outage.whatToDo;
-    const elapsed = since !== undefined && formatDuration(Math.max(0, asOf - since));
+    const elapsed = since !== undefined && duration(Math.max(0, asOf - since));
     return {
       tone: 'outage',
       says: localize(sentence),

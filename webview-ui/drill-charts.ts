@@ -7,11 +7,10 @@ import {
   type Occurrence,
   type Outage,
 } from '../src/domain/drill/drill-result';
-import { formatDuration } from '../src/domain/format';
 import { text } from '../src/domain/text';
 import { heading } from './controls';
 import { type Child, el, svg, type VNode } from './elements';
-import { localize, t } from './l10n';
+import { duration, localize, t } from './l10n';
 import { afterCause } from './rail/activity';
 
 /** Converts ms after the fault to a position in the charts, as a fraction of their width. */
@@ -92,14 +91,12 @@ function writes(
   const said =
     longest === 0
       ? t('Writes to {0} were never interrupted', master)
-      : t('Writes to {0} were interrupted for {1}', master, formatDuration(longest));
+      : t('Writes to {0} were interrupted for {1}', master, duration(longest));
   return el(
     'div',
     { key: `writes ${master}`, class: 'writes' },
     isOneOfMany && el('p', { class: 'whose' }, master),
-    ...waits.map((wait) =>
-      waitBox(wait, place, wait.forMs === longest && el('b', {}, formatDuration(wait.forMs))),
-    ),
+    ...waits.map((wait) => waitBox(wait, place, wait.forMs === longest && el('b', {}, duration(wait.forMs)))),
     svg(
       'svg',
       { viewBox: `0 -80 ${counts} 100`, preserveAspectRatio: 'none', role: 'img', 'aria-label': said },

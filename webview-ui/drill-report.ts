@@ -8,7 +8,6 @@ import {
 } from '../src/domain/drill/drill-result';
 import { FAULT_WORDS, possibleFaults } from '../src/domain/drill/plan-drill';
 import { shardFor } from '../src/domain/failover/plan-failover';
-import { formatDuration } from '../src/domain/format';
 import { programAdvice } from '../src/domain/programs/program-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import { text } from '../src/domain/text';
@@ -16,7 +15,7 @@ import { heading, textButton } from './controls';
 import { course } from './drill-charts';
 import { compareButton, sideBySide } from './drill-comparison';
 import { type Child, el, type VNode } from './elements';
-import { localize, number, t } from './l10n';
+import { duration, localize, number, t } from './l10n';
 import { memo } from './memo';
 import { programsTable } from './programs';
 import { afterCause, dayOf, fullTime } from './rail/activity';
@@ -106,7 +105,7 @@ const summary = memo((drill: DrillReport): VNode => {
     el(
       'dl',
       { class: 'figures' },
-      figure(t('Longest wait'), wait === 0 ? t('none') : formatDuration(wait)),
+      figure(t('Longest wait'), wait === 0 ? t('none') : duration(wait)),
       figure(t('Lost writes'), lost === undefined ? t('unknown') : number(lost)),
       figure(t('Acknowledged writes'), number(felt.reduce((sum, { acknowledged }) => sum + acknowledged, 0))),
       figure(t('Failed writes'), number(failedWrites(drill))),
@@ -194,7 +193,7 @@ function comparison(shown: DrillReport, all: readonly DrillReport[], now: number
           on: { click: () => act.showDrill(at) },
         },
         el('span', { class: 'dim' }, day === dayOf(now) ? t('Today') : day, ` ${time}`),
-        el('span', { class: 'n' }, wait === 0 ? t('none') : formatDuration(wait)),
+        el('span', { class: 'n' }, wait === 0 ? t('none') : duration(wait)),
         el('span', {}, localize(FAULT_WORDS[fault].done(victim.name))),
         el('span', { class: 'track' }, el('i', { css: { transform: `scaleX(${wait / most})` } })),
       ),

@@ -1,3 +1,4 @@
+import { formatDuration } from '../src/domain/format';
 import { render, type Text, type Translate, text } from '../src/domain/text';
 
 let translations: Readonly<Record<string, string>> = {};
@@ -24,6 +25,7 @@ const numbers = new Intl.NumberFormat(language);
 const times = new Intl.DateTimeFormat(language, { timeStyle: 'medium', hourCycle: 'h23' });
 
 export const number = (n: number): string => numbers.format(n);
+export const duration = (ms: number): string => t('{0}', formatDuration(ms));
 export const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 /** The time of day, to the second. */
 export const clock = (ms: number): string => times.format(ms);

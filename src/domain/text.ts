@@ -1,3 +1,5 @@
+import { withSingulars } from './singular';
+
 /**
  * Text for the user, independent of the display language. The English template is the key into the translation bundles.
  * Everything below the views passes `Text` around; only views render it. l10n.test.ts requires a Chinese translation of
@@ -22,11 +24,21 @@ export function text(template: string, ...args: TextArg[]): Text {
 
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
 export function render(t: Text, translate: Translate = (template) => template): string {
-  return translate(t.key, t.action).replace(/\{(\d+)\}/g, (hole, n: string) => {
+  return withSingulars(translate(t.key, t.action), t.args).replace(/\{(\d+)\}/g, (hole, n: string) => {
     const arg = t.args[Number(n)];
     if (arg === undefined) return hole;
-    return typeof arg === 'object' ? render(arg, translate) : String(arg);
+    const part = typeof arg === 'string' ? withUnit(arg) : arg;
+    return typeof part === 'object' ? render(part, translate) : String(part);
   });
+}
+
+/** Makes the unit of a duration translatable. Durations are plain strings (`formatDuration`), in stored texts too. */
+function withUnit(arg: string): TextArg {
+  const [, amount, unit] = /^(\d+(?:\.\d+)?) (ms|s|min|h)$/.exec(arg) ?? [];
+  if (amount === undefined) return arg;
+  if (unit === 'ms') return text('{0} ms', amount);
+  if (unit === 's') return text('{0} s', amount);
+  return unit === 'min' ? text('{0} min', amount) : text('{0} h', amount);
 }
 
 /** Joins texts with a separator; undefined if there are none. */

@@ -1,4 +1,3 @@
-import { formatDuration } from '../../src/domain/format';
 import type { MigrationProgress } from '../../src/domain/migration/migration-progress';
 import type { Move } from '../../src/domain/migration/moves';
 import { formatSlots, rangesOf } from '../../src/domain/slots/slot-ranges';
@@ -7,7 +6,7 @@ import { textButton } from '../controls';
 import { cell, type Deck, told } from '../deck-parts';
 import { type Child, el, type VNode } from '../elements';
 import { icon } from '../icons';
-import { localize, number, t } from '../l10n';
+import { duration, localize, number, t } from '../l10n';
 import type { PageActions, Scene } from '../scene';
 import { closeForm, type FormDraft } from './draft';
 import { methodWord } from './estimate';
@@ -83,7 +82,7 @@ function running(progress: MigrationProgress, { act }: Scene): Deck {
       state === 'running'
         ? cell(t('Speed'), t('{0}/s', number(Math.round(keysPerSecond))))
         : cell(t('State'), stateWord(progress)),
-      state === 'running' && remainingMs !== undefined && cell(t('Time left'), formatDuration(remainingMs)),
+      state === 'running' && remainingMs !== undefined && cell(t('Time left'), duration(remainingMs)),
     ),
   };
 }

@@ -336,7 +336,8 @@ export function fullTime(at: number): string {
 
 /** "+4 ms", "+5.04 s", "+2 min 5 s" */
 export function afterCause(ms: number): string {
-  if (ms < 1000) return `+${Math.round(ms)} ms`;
-  if (ms < 60_000) return `+${(ms / 1000).toFixed(2)} s`;
-  return `+${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1000)} s`;
+  if (ms < 1000) return `+${t('{0} ms', Math.round(ms))}`;
+  if (ms < 60_000) return `+${t('{0} s', (ms / 1000).toFixed(2))}`;
+  const seconds = Math.round(ms / 1000);
+  return `+${t('{0} min', Math.floor(seconds / 60))} ${t('{0} s', seconds % 60)}`;
 }

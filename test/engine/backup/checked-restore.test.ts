@@ -103,7 +103,7 @@ test('a key that goes missing fails the restore, even if another takes its place
 
 test('a key that a client overwrites is reported, and the safety backup stays', async () => {
   await run('SET cart saved');
-  expect(await restore(await backUp(), atStep('Checking', cli('SET cart newer')))).toContain('1 keys differ');
+  expect(await restore(await backUp(), atStep('Checking', cli('SET cart newer')))).toContain('1 key differs');
   expect(await backups()).toHaveLength(2);
 });
 

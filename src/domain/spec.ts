@@ -22,6 +22,8 @@ interface CommonSpec {
   readonly maxmemoryMb?: number;
   /** Validated lines to add to every data node's configuration file. */
   readonly extraConfig: readonly string[];
+  /** Its creation includes loading data, and so cannot be finished later. Not a field of topology files. */
+  readonly seeded?: true;
 }
 
 export interface ReplicationSpec extends CommonSpec {

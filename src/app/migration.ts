@@ -101,17 +101,13 @@ function run(
   act: (operation: OperationContext) => Promise<MigrationResult>,
 ): Promise<MigrationResult> {
   const { monitor, migrations, timeline } = app;
-  const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly Move[] = []) => {
-    const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
-    migrations.conclude(topology.id, { at: monitor.now(), ...end });
-    timeline.note(topology.id, {
-      severity,
-      what: end.what,
-      nodes: [],
-      ...(areWorthKeeping(moves) && { moves }),
-    });
-  };
   return runOperation(app, topology, { doing }, operation, async (own) => {
+    const endEntry = timeline.begin(topology.id, { what: doing, nodes: [], gathers: [], topic: 'slots' });
+    const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly Move[] = []) => {
+      const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
+      migrations.conclude(topology.id, { at: monitor.now(), ...end });
+      endEntry({ severity, what: end.what, ...(areWorthKeeping(moves) && { moves }) });
+    };
     try {
       const result = await observingPrograms(app, topology, doing, own, () => act(own), { slotsMove: true });
       const { outcome, remarks } = result;

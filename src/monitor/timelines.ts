@@ -28,7 +28,7 @@ interface TimelineSource extends SentinelSource {
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
 type OperationEvent = Pick<
   TimelineEvent,
-  'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves'
+  'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'
 > & {
   readonly at?: number;
 };
@@ -37,7 +37,8 @@ type OperationEvent = Pick<
  * An operation that takes some time, and its effects on its nodes' containers. The engine's events for those become
  * steps of the operation.
  */
-export type OperationStart = Required<Pick<TimelineEvent, 'what' | 'nodes' | 'gathers'>>;
+export type OperationStart = Required<Pick<TimelineEvent, 'what' | 'nodes' | 'gathers'>> &
+  Pick<TimelineEvent, 'topic'>;
 
 /** How long a server may take to exit after a signal, ms. */
 const ENDING_MS = 10_000;
@@ -109,7 +110,7 @@ export class Timelines {
   begin(
     topologyId: string,
     begun: OperationStart,
-  ): (ended: Pick<TimelineEvent, 'severity' | 'what'>) => void {
+  ): (ended: Pick<TimelineEvent, 'severity' | 'what' | 'moves'>) => void {
     const about = `operation ${++this.#operations}`;
     const note = { ...begun, at: this.#source.now(), kind: 'operation', about, severity: 'info' } as const;
     this.#add(topologyId, [{ ...note, state: UNDER_WAY }]);

@@ -46,7 +46,9 @@ export function activity(scene: Scene): readonly VNode[] {
 
 /** The newest entries about one node. */
 export function activityOf(node: NodeSnapshot, { events, asOf, act }: Scene): Child {
-  const its = events.filter(({ nodes }) => nodes.includes(node.id)).slice(0, 8);
+  const its = events
+    .filter((entry) => [entry, ...(entry.steps ?? [])].some(({ nodes }) => nodes.includes(node.id)))
+    .slice(0, 8);
   if (its.length === 0) return undefined;
   return el(
     'section',

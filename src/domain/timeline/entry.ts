@@ -13,6 +13,9 @@ const SEVERITIES = ['info', 'good', 'warning', 'error'] as const;
 /** `good`: something recovered. */
 export type Severity = (typeof SEVERITIES)[number];
 
+/** What an operation did, which decides its icon. */
+export type Topic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
+
 /** One step within an entry. */
 export interface TimelineStep {
   /** Unique within its entry. */
@@ -37,6 +40,10 @@ export interface TimelineEntry {
   readonly what: Text;
   /** Ids of the nodes it is about. */
   readonly nodes: readonly string[];
+  /** Missing in entries of earlier versions; later versions may store topics that this one does not know. */
+  readonly topic?: Topic;
+  /** Ids of a failed master and of the node that replaced it, if the entry is about that. */
+  readonly takeover?: { readonly from: string; readonly to: string };
   /** Details to expand, in chronological order. */
   readonly steps?: readonly TimelineStep[];
   /** What a failure drill measured, if the entry is about one. */

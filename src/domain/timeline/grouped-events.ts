@@ -1,6 +1,6 @@
 import { formatDuration } from '../format';
 import { type Text, text } from '../text';
-import type { Severity, TimelineEntry } from './entry';
+import type { Severity, TimelineEntry, Topic } from './entry';
 import {
   type EngineAction,
   eventText,
@@ -84,6 +84,9 @@ export function belongs(f: Failover, event: TimelineEvent): boolean {
       return part.node !== f.promoted?.node && (part.node !== f.old || !hasCause(f));
     case 'result':
       return f.result === undefined;
+    case 'step':
+      // Slots that come from another shard were migrated.
+      return !event.moved || f.old === undefined || event.nodes.length < 2 || event.nodes[0] === f.old;
     default:
       return true;
   }
@@ -146,6 +149,7 @@ export function failoverEntry(f: Failover): TimelineEntry {
     at,
     kind: 'failover',
     ...headline(f, at),
+    ...(f.old && f.promoted && hasCause(f) && { takeover: { from: f.old, to: f.promoted.node } }),
     nodes: [...new Set(nodes.filter((n) => n !== undefined))],
     steps: sorted.map((s) => ({
       id: s.id,
@@ -210,6 +214,7 @@ export function belongsTo(group: EventGroup, event: TimelineEvent): boolean {
   const { happening } = event;
   if (!first) return false;
   if (first.note.gathers?.includes('silence')) return isExplainedBy(first.note, event);
+  if (first.note.topic === 'slots') return isPartOfMigration(first, event);
   if (!happening) return false;
   if (isOperation(group)) {
     const { nodes, gathers = [], state } = first.note;
@@ -224,6 +229,14 @@ export function belongsTo(group: EventGroup, event: TimelineEvent): boolean {
   const last = Math.max(...group.map((t) => t.lastSaid));
   const known = group.some((t) => t.note.about === event.about);
   return first.note.happening === happening && !known && event.at - last <= TOGETHER_MS;
+}
+
+/** Whether an event is about slots that a migration moved, or says that the user's programs came through it well. */
+function isPartOfMigration({ note, lastSaid }: ReportedEvent, event: TimelineEvent): boolean {
+  const end = note.state === UNDER_WAY ? event.at : lastSaid;
+  const { programs, severity, moved, at } = event;
+  if (programs) return severity === 'good' && programs.at >= note.at && programs.at <= end;
+  return moved !== undefined && at - end <= SETTLED_MS;
 }
 
 /** Whether an event says of nodes that they do not respond, when their machine does not. */
@@ -256,7 +269,9 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const programs = group.find((t) => t.note.programs)?.note.programs;
   const moves = group.find((t) => t.note.moves)?.note.moves;
   const reports = { ...(drill && { drill }), ...(programs && { programs }), ...(moves && { moves }) };
-  const entry = { id, at, kind: (event ?? only)?.note.kind ?? 'engine', ...head, ...reports };
+  const topic = event?.note.kind === 'operation' && topicOf(event.note);
+  const kind = (event ?? only)?.note.kind ?? 'engine';
+  const entry = { id, at, kind, ...head, ...reports, ...(topic && { topic }) };
   if (!unfolds) return entry;
   return {
     ...entry,
@@ -269,6 +284,17 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
       nodes: step.note.nodes,
     })),
   };
+}
+
+function topicOf({ topic, gathers = [] }: TimelineEvent): Topic | undefined {
+  const has = (action: EngineAction): boolean => gathers.includes(action);
+  if (topic) return topic;
+  if (has('end') && has('start')) return 'restart';
+  if (has('making')) return 'add';
+  if (has('removal')) return 'remove';
+  if (has('end')) return 'stop';
+  if (has('pause')) return 'pause';
+  return has('start') || has('unpause') ? 'start' : undefined;
 }
 
 const worst = (group: EventGroup): Severity =>

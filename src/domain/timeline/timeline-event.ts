@@ -3,7 +3,7 @@ import type { Move } from '../migration/moves';
 import type { ProgramsReport } from '../programs/program-impact';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../slots/slot-ranges';
 import { type Text, text } from '../text';
-import type { Severity, TimelineKind } from './entry';
+import type { Severity, TimelineKind, Topic } from './entry';
 
 /**
  * The role an event plays in a shard's failover. Failovers are assembled from all sources: the cause from the engine,
@@ -66,6 +66,8 @@ export interface TimelineEvent {
    * machine, where `silence` stands for reports that its nodes do not respond.
    */
   readonly gathers?: readonly (EngineAction | 'silence')[];
+  /** Only needed if it does not follow from `gathers`. With `slots`, slots that change owner become steps. */
+  readonly topic?: Topic;
   readonly drill?: DrillReport;
   readonly programs?: ProgramsReport;
   /** The slots that a migration has moved, so that they can be moved back. */

@@ -195,7 +195,11 @@ export class Timeline {
 
   #alone(event: TimelineEvent): void {
     const last = this.#recent().findLast(({ one }) => one.note.about === event.about);
-    const again = last && saidAgain(last.one, event);
+    const fitting = this.#items.slice(-LOOK_BACK).filter((i) => belongsTo(i.told, event));
+    const gathering = fitting.findLast((i) => isOperation(i.told)) ?? fitting.at(-1);
+    // The slots of a migration are not added to those of the one before it.
+    const isNextMigration = event.moved && gathering && gathering !== last?.item;
+    const again = last && !isNextMigration && saidAgain(last.one, event);
     if (again) {
       const { item, one } = last;
       this.#retell(
@@ -205,8 +209,6 @@ export class Timeline {
       return;
     }
     const fresh = reportEvent(this.#id(event.at), event);
-    const fitting = this.#items.slice(-LOOK_BACK).filter((i) => belongsTo(i.told, event));
-    const gathering = fitting.findLast((i) => isOperation(i.told)) ?? fitting.at(-1);
     if (gathering) this.#retell(gathering, [...gathering.told, fresh]);
     else {
       const told = [fresh, ...(event.gathers?.includes('silence') ? this.#takeExplained(fresh) : [])];

@@ -98,8 +98,12 @@ export async function startMoving(
   if (problem) throw new Failure(problem);
   // Not awaited: `runCommand` reports every failure to the user and never throws.
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], () =>
-    showMigration(context, topology, t('Moving slots in {0}', topology.name), (operation) =>
-      moveSlots(context, topology, moves, method, operation),
+    showMigration(
+      context,
+      topology,
+      t('Moving slots in {0}', topology.name),
+      (operation) => moveSlots(context, topology, moves, method, operation),
+      { fromDashboard: true },
     ),
   );
 }
@@ -139,6 +143,7 @@ async function showMigration(
   topology: TopologySnapshot,
   title: string,
   act: (operation: OperationContext) => Promise<MigrationResult>,
+  { fromDashboard = false } = {},
 ): Promise<void> {
   const result = await askingAboutLoss((acceptLoss) =>
     withNotificationProgress(log, title, true, (operation, report) => {
@@ -149,5 +154,7 @@ async function showMigration(
       return act({ ...operation, acceptLoss }).finally(end);
     }),
   );
+  // The activity has the outcome, in the place where the form was.
+  if (fromDashboard && result.remarks.length === 0) return;
   void window.showInformationMessage([migrationEnd(result), ...result.remarks].map(localize).join(' '));
 }

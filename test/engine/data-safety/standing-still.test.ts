@@ -62,7 +62,7 @@ const IN_MEMORY = { persistence: 'none' } as const;
 /** Keys move from a moment after these steps on. */
 const MOVING = /^Moving .* slots/;
 const RETURNING = /^Undoing/;
-const TRANSFERRING = / transfers \d+ keys/;
+const TRANSFERRING = / transfers \d+ keys?/;
 const MOMENTS_MS = new Map([
   [MOVING, 300],
   [RETURNING, 100],

@@ -1,8 +1,10 @@
+import { replicaOfCommand } from '../failover/failover-plan';
 import { formatBytes } from '../format';
 import { offsetRate } from '../history/replication-history';
 import { isBeingChecked, isBeingDemoted } from '../node-health';
 import { turnsUsAway } from '../refusals';
 import { advise, type Remedy, repairWith } from '../repair/repair';
+import { masterPlace } from '../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { isMasterElsewhere, masterOf, observedRole, rightfulMaster } from '../topology';
@@ -369,6 +371,14 @@ export const tooFewGoodReplicas: Rule = {
     }),
 };
 
+/** The master that all the others left with REPLICAOF NO ONE: they still remember its replication id. */
+function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  const masters = mastersIn(snapshot);
+  return masters.find((one) =>
+    masters.every((other) => other === one || other.facts.former?.id === one.facts.replicationId),
+  )?.node;
+}
+
 export const twoMasters: Rule = {
   id: 'two-masters',
   summary: 'Several nodes claim to be master',
@@ -380,7 +390,7 @@ export const twoMasters: Rule = {
     const masters = mastersIn(snapshot);
     if (snapshot.shape === 'cluster' || masters.length < 2) return [];
     const nodes = masters.map((m) => m.node);
-    const chosen = rightfulMaster(snapshot);
+    const chosen = rightfulMaster(snapshot) ?? abandonedMaster(snapshot);
     const others = nodes.filter((node) => node !== chosen);
     // The health reports an old master that has just restarted, until the sentinels have had their time.
     const hasJustReturned = (node: NodeSnapshot): boolean =>
@@ -391,9 +401,17 @@ export const twoMasters: Rule = {
       {
         about: idsOf(nodes).join(' '),
         what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
-        why: text(
-          'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
-        ),
+        why:
+          chosen && isClear
+            ? text(
+                'Each accepts writes that the others do not have. “{0}” on {1} restores replication, and discards any writes that {2} lacks.',
+                replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
+                namesOf(others),
+                chosen.name,
+              )
+            : text(
+                'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
+              ),
         nodes: idsOf(nodes),
         evidence: [
           ...masters.map(({ node, facts }) =>

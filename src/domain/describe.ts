@@ -1,4 +1,5 @@
 import { nodeSpecs } from './create/plan-topology';
+import { describeProgress } from './exercise/progress';
 import type { Finding } from './findings/rule';
 import { formatBytes } from './format';
 import { nodeHealth } from './node-health';
@@ -109,7 +110,7 @@ export function describeTopologyInRow(
   if (snapshot.state === 'creating') return text('being created');
   if (snapshot.state !== 'complete') return text('incomplete');
   if (level === 'off') return text('stopped');
-  if (level === 'pending') return text('not checked yet');
+  if (level === 'pending') return describeProgress(snapshot) ?? text('not checked yet');
   const outage = outageOf(snapshot);
   if (outage) {
     if (outage.isFailingOver) return text('failing over');

@@ -1,3 +1,4 @@
+import { isBeingWired } from './exercise/progress';
 import { formatBytes, formatDuration } from './format';
 import { clientRefusal, writeRefusal } from './refusals';
 import { lastingLag } from './replica-lag';
@@ -84,6 +85,8 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
     case 'sentinel':
       return sentinelOpinionHealth(answer, snapshot);
     case 'data': {
+      if (answer.cluster?.state === 'fail' && isBeingWired(snapshot))
+        return health('pending', text('being set up'));
       // The node itself works. The error is with those that are missing, and with the topology.
       if (answer.cluster?.state === 'fail') return health('warning', text('cluster down'));
       const r = answer.replication;
@@ -201,6 +204,8 @@ export function monitoredName(snapshot: TopologySnapshot): string {
 /** Health of one sentinel, judged by its own answer. */
 function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Health {
   const [view] = answer.views;
+  if (isBeingWired(snapshot) && !view?.quorumVerdict.startsWith('OK'))
+    return health('pending', text('being set up'));
   if (!view) return { level: 'warning', sentence: text('does not monitor any master') };
   if (answer.tilt) return { level: 'warning', sentence: text('in TILT mode: it only observes') };
   if (`${view.masterIp}:${view.masterPort}` !== majorityMaster(snapshot)) {

@@ -1,3 +1,4 @@
+import { isBeingWired } from './exercise/progress';
 import { type FailoverCourse, failoverCourses } from './failover/failover-progress';
 import { formatDuration } from './format';
 import { isBeingChecked, nodeHealth, sentinelViews } from './node-health';
@@ -44,6 +45,7 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
   const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel');
   // A topology that is being created or is stopped as a whole is not an outage.
   if (snapshot.state !== 'complete' || !data.some(isResponding) || isBeingChecked(snapshot)) return undefined;
+  if (isBeingWired(snapshot)) return undefined;
   if (snapshot.shape === 'cluster') return clusterOutage(snapshot);
   if (data.some((n) => observedRole(n) === 'master' || isMasterElsewhere(n, snapshot))) return undefined;
   const lost = followed(data, snapshot);

@@ -1,5 +1,14 @@
+import { describeProgress, isBeingWired } from './exercise/progress';
 import { causesIn, type Finding } from './findings/rule';
-import { containerHealth, isBeingChecked, isBeingDemoted, nodeHealth, troubles, worse } from './node-health';
+import {
+  containerHealth,
+  isBeingChecked,
+  isBeingDemoted,
+  isSilent,
+  nodeHealth,
+  troubles,
+  worse,
+} from './node-health';
 import { turnsUsAway, writeRefusal } from './refusals';
 import { lostSlots, slotOwners } from './slots/slot-owners';
 import { countSlots, formatSlots } from './slots/slot-ranges';
@@ -61,6 +70,9 @@ function sentinelHealth(snapshot: TopologySnapshot): Health {
 /** Health of the topology as a whole, in one sentence. */
 export function topologyHealth(snapshot: TopologySnapshot): Health {
   const found = healthSoFar(snapshot);
+  const progress = describeProgress(snapshot);
+  if (progress && (found.level === 'ok' || (isBeingWired(snapshot) && found.level !== 'off')))
+    return exerciseHealth(snapshot, progress);
   const rejectsWrites = snapshot.nodes.some(
     ({ answer }) =>
       answer.kind === 'data' && answer.replication.role === 'master' && writeRefusal(answer.server),
@@ -70,6 +82,12 @@ export function topologyHealth(snapshot: TopologySnapshot): Health {
   return found.level === 'error' && isBeingChecked(snapshot)
     ? health('pending', text('Checking its nodes'))
     : found;
+}
+
+/** An unfinished exercise is neither healthy nor broken. Mistakes in it are left to the findings. */
+function exerciseHealth(snapshot: TopologySnapshot, progress: Text): Health {
+  const { level, texts } = troubles(snapshot.nodes.filter(isSilent), snapshot);
+  return health(worse('pending', level), joinTexts([progress, ...texts], '; ') ?? progress);
 }
 
 function healthSoFar(snapshot: TopologySnapshot): Health {

@@ -282,7 +282,7 @@ function evidenceFingerprint({ nodes }: TopologySnapshot): string {
     .map(({ container, answer }) => {
       const place = `${container.id} ${container.state}`;
       if (answer.kind === 'sentinel')
-        return `${place} ${answer.server.runId} ${answer.views.length} ${answer.tilt}`;
+        return `${place} ${answer.server.runId} ${answer.views.map((view) => view.masterName).join()} ${answer.tilt}`;
       if (answer.kind !== 'data') return `${place} ${answer.kind}`;
       const { replication, server, cluster } = answer;
       const link = replication.role === 'replica' ? replication.link : '';

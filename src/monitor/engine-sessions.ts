@@ -1,6 +1,7 @@
 import type { TopologySnapshot } from '../domain/snapshot';
 import { Diagnostics } from './diagnostics';
 import type { EngineMonitor } from './engine-monitor';
+import { ExerciseVolumes } from './exercise-volumes';
 import { ReplicationHistory } from './replication-history';
 import type { StoreChange } from './store';
 import { TimelineVolumes } from './timeline-volumes';
@@ -28,6 +29,7 @@ export class EngineSession {
   readonly history: ReplicationHistory;
   readonly timeline: Timelines;
   readonly #timelineVolumes: TimelineVolumes;
+  readonly #exerciseVolumes: ExerciseVolumes;
   readonly diagnostics: Diagnostics;
 
   constructor({ asked, monitor, intervalMs, isMoving }: SessionOptions) {
@@ -37,6 +39,7 @@ export class EngineSession {
     this.history = new ReplicationHistory(monitor.store, monitor.now, intervalMs);
     this.timeline = new Timelines(monitor);
     this.#timelineVolumes = new TimelineVolumes(monitor, this.timeline);
+    this.#exerciseVolumes = new ExerciseVolumes(monitor);
     this.diagnostics = new Diagnostics(monitor, isMoving);
   }
 
@@ -46,13 +49,14 @@ export class EngineSession {
     return (engine.kind === 'idle' ? '' : engine.name) || (this.asked ?? '');
   }
 
-  /** Writes the timelines to the engine. Call before the process ends. */
-  flush(): Promise<void> {
-    return this.#timelineVolumes.flush();
+  /** Writes the timelines and the progress of exercises to the engine. Call before the process ends. */
+  async flush(): Promise<void> {
+    await Promise.all([this.#timelineVolumes.flush(), this.#exerciseVolumes.flush()]);
   }
 
   dispose(): void {
     this.#timelineVolumes.dispose();
+    this.#exerciseVolumes.dispose();
     this.timeline.dispose();
     this.history.dispose();
     this.diagnostics.dispose();

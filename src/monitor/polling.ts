@@ -140,6 +140,8 @@ export function following(answer: Answer, before: Answer): Answer {
 /** The kind of server, which determines the commands to send. */
 function kindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
   if (topology.origin === 'discovered') return { kind: 'unknown' };
+  // A learner may have typed any master name.
+  if (topology.exercise && node.intended === 'sentinel') return { kind: 'unknown' };
   return node.intended === 'sentinel'
     ? { kind: 'sentinel', masters: [topology.spec ? masterNameOf(topology.spec) : topology.name] }
     : { kind: 'data', cluster: topology.shape === 'cluster' };

@@ -2,8 +2,9 @@ import type { Backup } from '../domain/backup';
 import { deepEqual } from '../domain/deep-equal';
 import type { InterruptedDrill } from '../domain/drill/interrupted-drill';
 import { Emitter } from '../domain/emitter';
+import { advance } from '../domain/exercise/progress';
 import type { Failure } from '../domain/failure';
-import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
@@ -18,6 +19,8 @@ export type StoreChange =
   | { readonly kind: 'list' }
   | { readonly kind: 'topology'; readonly id: string; readonly nodes: readonly string[] };
 
+export type ExerciseRecord = ExerciseProgress | 'ended';
+
 /** The latest state of everything on an engine, with change notifications. Holds data only and queries nothing. */
 export class Store {
   #engine: EngineStatus = { kind: 'idle' };
@@ -28,6 +31,10 @@ export class Store {
   #interruptedDrills: readonly InterruptedDrill[] = [];
   readonly #changes = new Emitter<StoreChange>();
   readonly subscribe = this.#changes.subscribe;
+  readonly #exercises = new Map<string, ExerciseRecord>();
+  readonly #stepsDone = new Emitter<string>();
+  /** Reports the id of a topology whose nodes' answers have completed a step of its exercise. */
+  readonly onStepDone = this.#stepsDone.subscribe;
 
   get engine(): EngineStatus {
     return this.#engine;
@@ -94,7 +101,7 @@ export class Store {
    * @param complete false while containers are still being examined, as there may be more topologies
    */
   setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
-    this.#topologies = new Map(topologies.map((t) => [t.id, t]));
+    this.#topologies = new Map(topologies.map((t) => [t.id, this.#withExercise(t)]));
     this.#listed ||= complete;
     this.#changes.emit({ kind: 'list' });
   }
@@ -129,7 +136,35 @@ export class Store {
     if (!before || changed.length === 0) return;
     const byId = new Map(changed.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
-    this.#topologies = new Map(this.#topologies).set(id, { ...before, nodes, revision: before.revision + 1 });
+    const after = { ...before, nodes, revision: before.revision + 1 };
+    const progress = before.exercise && advance(before.exercise, after);
+    if (progress) this.#exercises.set(id, progress);
+    this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
+    if (progress !== before.exercise) this.#stepsDone.emit(id);
     this.#changes.emit({ kind: 'topology', id, nodes: [...byId.keys()] });
+  }
+
+  /** Notes how far an exercise has got, unless it is known to be further. Its topology may be listed later. */
+  setExercise(id: string, record: ExerciseRecord): void {
+    const known = this.#exercises.get(id);
+    if (known === 'ended' || (known && record !== 'ended' && record.done <= known.done)) return;
+    this.#exercises.set(id, record);
+    const before = this.#topologies.get(id);
+    if (!before) return;
+    this.#topologies = new Map(this.#topologies).set(
+      id,
+      this.#withExercise({ ...before, revision: before.revision + 1 }),
+    );
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Converting a topology to another shape ends its exercise. */
+  #withExercise(topology: TopologySnapshot): TopologySnapshot {
+    const record = this.#exercises.get(topology.id);
+    if (!record) return topology;
+    return {
+      ...topology,
+      exercise: record !== 'ended' && record.shape === topology.shape ? record : undefined,
+    };
   }
 }

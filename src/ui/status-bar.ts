@@ -7,7 +7,7 @@ import { diagnosedHealth, shortDiagnosis } from '../domain/topology-health';
 import type { EngineSessions, TopologyLocation } from '../monitor/engine-sessions';
 import type { CommandId } from './commands/command-ids';
 import { localize, t } from './localize';
-import { healthWord } from './tree/topology-rows';
+import { exerciseIcon, healthWord } from './tree/topology-rows';
 
 const WORST_FIRST: readonly Level[] = ['error', 'warning', 'pending', 'ok', 'off'];
 
@@ -32,6 +32,8 @@ interface Told {
   readonly level: Level;
   readonly words: string;
   readonly tooltip: string;
+  /** Replaces the icon of the level. */
+  readonly icon?: string;
 }
 
 /**
@@ -73,7 +75,8 @@ export class StatusBar implements Disposable {
       this.#item.hide();
       return;
     }
-    const text = `$(${ICONS[worst]}) ${summary(told.filter(({ level }) => level === worst))}`;
+    const shown = told.filter(({ level }) => level === worst);
+    const text = `$(${shown[0]?.icon ?? ICONS[worst]}) ${summary(shown)}`;
     // VS Code redraws the item on every assignment, which would be once a second, so unchanged values are not set.
     if (this.#item.text !== text) this.#item.text = text;
     const tooltip = told.map((one) => one.tooltip).join('\n');
@@ -91,7 +94,12 @@ export class StatusBar implements Disposable {
     const doing = this.#locks.doing(topology);
     if (doing && level !== 'error')
       return { level: 'pending', words: fitting(localize(doing), topology, 'pending'), tooltip };
-    return { level, words: fitting(diagnosis(topology, findings, level), topology, level), tooltip };
+    return {
+      level,
+      words: fitting(diagnosis(topology, findings, level), topology, level),
+      tooltip,
+      ...exerciseIcon(level, topology),
+    };
   }
 }
 

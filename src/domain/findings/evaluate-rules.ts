@@ -1,3 +1,4 @@
+import { expectedFindings } from '../exercise/expected-findings';
 import { repairRefusal } from '../repair/plan-repair';
 import { advise, type Remedy } from '../repair/repair';
 import type { TopologySnapshot } from '../snapshot';
@@ -247,7 +248,9 @@ export function evaluateRules(
   const seen = new Map<string, number>();
   const findings: Finding[] = [];
   const due = new Set<string>();
+  const expected = expectedFindings(snapshot);
   for (const rule of applicable(rules, snapshot)) {
+    if (expected.includes(rule.id)) continue;
     for (const found of rule.find(snapshot)) {
       const id = `${rule.id}/${found.about}`;
       const first = since.get(id) ?? now;

@@ -5,9 +5,18 @@ import { advise, repairWith } from '../repair/repair';
 import { onlyMaster } from '../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { nodeAt } from '../topology';
+import { addressOf, nodeAt } from '../topology';
 import { areApart, commonNetwork, networkWords } from './containers';
-import { evidenceLine, idsOf, type Match, type Rule, replicasIn, sentinelsIn, someNames } from './rule';
+import {
+  evidenceLine,
+  idsOf,
+  type Match,
+  mastersIn,
+  type Rule,
+  replicasIn,
+  sentinelsIn,
+  someNames,
+} from './rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 const clusterNeverCreated: Rule = {
@@ -236,22 +245,37 @@ const linkToLoopback: Rule = {
   repairs: ['repoint'],
   afterMs: 5000,
   find: (snapshot) => {
-    const master = snapshot.shape === 'cluster' ? undefined : onlyMaster(snapshot);
+    if (snapshot.shape === 'cluster') return [];
     return replicasIn(snapshot).flatMap(({ node, facts: { link, masterHost, masterPort } }): Match[] => {
-      if (!master || link === 'up' || masterPort === node.port) return [];
+      const master =
+        onlyMaster(snapshot) ??
+        (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
+      // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
+      if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return [];
       if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort)) return [];
       const address = `${masterHost}:${masterPort}`;
       return [
         {
           about: node.id,
-          what: text(
-            '{0} replicates the loopback address {1}, which is its own container',
-            node.name,
-            address,
+          what:
+            link === 'up'
+              ? text(
+                  '{0} replicates the loopback address {1}, which works only without containers',
+                  node.name,
+                  address,
+                )
+              : text(
+                  '{0} replicates the loopback address {1}, which is its own container',
+                  node.name,
+                  address,
+                ),
+          why: text(
+            'Each container has its own loopback address. Other nodes reach {0} at {1}.',
+            master.name,
+            addressOf(master) ?? '?',
           ),
-          why: text('This replica is becoming outdated.'),
           nodes: [node.id],
-          evidence: [evidenceLine(node, `master ${address}, master_link_status:down`)],
+          evidence: [evidenceLine(node, `master ${address}, master_link_status:${link}`)],
           remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
           explains: [
             {

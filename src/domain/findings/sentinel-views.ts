@@ -1,5 +1,6 @@
 import { isAddress } from '../addresses';
 import type { MonitoredEvidence } from '../evidence';
+import { MASTER_NAME } from '../exercise/progress';
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -169,6 +170,7 @@ export const namesDiffer: Rule = {
       node,
       names: (monitoredIn(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
     }));
+    if (snapshot.exercise) return told.flatMap(({ node, names }) => mistypedNames(node, names));
     const sets = new Set(told.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')));
     if (sets.size < 2) return [];
     return [
@@ -188,6 +190,24 @@ export const namesDiffer: Rule = {
     ];
   },
 };
+
+/** In an exercise the right name is known, so even the first sentinel can be wrong. */
+const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
+  names
+    .filter((name) => name !== MASTER_NAME)
+    .map((name) => ({
+      about: `${node.id}/${name}`,
+      what: text('{0} monitors under the name “{1}” instead of “{2}”', node.name, name, MASTER_NAME),
+      why: text(
+        'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
+      ),
+      nodes: [node.id],
+      evidence: [evidenceLine(node, `SENTINEL MASTERS: ${names.join(', ')}`)],
+      remedy: advise(
+        text('Run “SENTINEL REMOVE {0}” on it, and monitor the master as “{1}”.', name, MASTER_NAME),
+      ),
+      explains: [MISSING_SENTINELS],
+    }));
 
 interface Peer {
   readonly ip: string;

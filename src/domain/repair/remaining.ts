@@ -1,3 +1,4 @@
+import { currentStep } from '../exercise/progress';
 import { ALL_RULES } from '../findings/evaluate-rules';
 import { currentFinding, type Finding } from '../findings/rule';
 import { nodeHealth } from '../node-health';
@@ -37,7 +38,8 @@ export function recheck(
       : text('{0} could not be checked: {1}', name, nodeHealth(node, examined).sentence);
   });
   const { level, sentence } = topologyHealth(examined);
-  if (remaining.length + unchecked.length === 0 && level !== 'ok') unchecked.push(sentence);
+  const isWell = level === 'ok' || (level === 'pending' && currentStep(examined) !== undefined);
+  if (remaining.length + unchecked.length === 0 && !isWell) unchecked.push(sentence);
   return { resolved: remaining.length + unchecked.length === 0, remaining, unchecked, examined };
 }
 

@@ -13,7 +13,8 @@ import { startNodes } from '../lifecycle';
 import { nodeHandles } from '../node-handle';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, settleAll, waitUntil } from '../wait';
+import { waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
 import { choosePorts, createTopology, markComplete, PROOF_MS } from './create-topology';
 
@@ -114,17 +115,20 @@ export async function finishTopology(
   const topology = monitor.store.get(topologyId);
   if (!topology) throw new Failure(text('This topology no longer exists.'));
   const nodes = await nodeHandles(monitor, topology);
-  operation.step(text('Connecting {0} nodes', nodes.length));
-  await configureServers(
-    engine,
-    nodes,
-    spec,
-    await monitor.credentials.loginOf(topologyId, 'sentinel'),
-    operation,
-    monitor.log,
-  );
-  operation.step(text('Checking that it is ready'));
-  assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
+  if (topology.exercise) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+  else {
+    operation.step(text('Connecting {0} nodes', nodes.length));
+    await configureServers(
+      engine,
+      nodes,
+      spec,
+      await monitor.credentials.loginOf(topologyId, 'sentinel'),
+      operation,
+      monitor.log,
+    );
+    operation.step(text('Checking that it is ready'));
+    assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
+  }
   await markComplete(
     engine,
     topology.nodes.map(({ container }) => container),

@@ -31,6 +31,7 @@ import { type Text, text } from '../../domain/text';
 import { userAction } from '../../domain/user-actions';
 import { specProblems } from '../../domain/validate-spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { writeExercise } from '../../monitor/exercise-volumes';
 import type { NodeConnection } from '../../redis/connection';
 import { removeByLabel } from '../remove-topology';
 import { newAuthority, reachedAt } from '../tls/authority';
@@ -61,6 +62,8 @@ interface CreationOptions {
   readonly machines?: readonly string[] | undefined;
   /** Only starts the servers, for someone who connects them by hand. */
   readonly unconnected?: boolean;
+  /** Makes it the exercise about its shape, which begins with unconnected nodes. */
+  readonly exercise?: boolean;
 }
 
 /**
@@ -73,7 +76,7 @@ export async function createTopology(
   spec: Spec,
   given: Secrets,
   operation: OperationContext,
-  { file, id = randomUUID(), machines, unconnected = false }: CreationOptions = {},
+  { file, id = randomUUID(), machines, exercise = false, unconnected = exercise }: CreationOptions = {},
 ): Promise<{ id: string }> {
   const engine = await monitor.connect();
   const places = machines ?? engine.machines;
@@ -95,6 +98,8 @@ export async function createTopology(
       prepare(engine, { machines: places, unconnected }, network, spec, secrets, operation),
       serverStartOf(engine, spec.image, operation.signal),
     ]);
+    // Before the containers exist, so that no window sees them as a broken topology.
+    if (exercise) await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
     if (sharesNetwork(spec)) {
       const topology = { ...network.labels, machine: places[0] };
       const ports = await sharedPorts(engine, plan);

@@ -5,6 +5,7 @@ import {
   topologyCapabilities,
 } from '../../domain/capabilities';
 import { describeInRow, describeNode, describeShape, describeTopologyInRow } from '../../domain/describe';
+import { currentStep } from '../../domain/exercise/progress';
 import { type Finding, oncePerSnapshot, repairableFindings } from '../../domain/findings/rule';
 import { shortId } from '../../domain/format';
 import { nodeHealth, worse } from '../../domain/node-health';
@@ -52,7 +53,7 @@ interface RowView {
   readonly spoken: string;
   /** Whether the row is initially expanded. */
   readonly open: boolean;
-  /** The icon of a group, which has no health of its own; an eye by default. */
+  /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
   readonly icon?: string;
   /** Shown as expandable even while there are no rows below it. */
   readonly container?: true;
@@ -128,6 +129,10 @@ export function healthWord(level: Level): string {
   }
 }
 
+/** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
+export const exerciseIcon = (level: Level, topology: TopologySnapshot): { readonly icon?: string } =>
+  level === 'pending' && currentStep(topology) ? { icon: 'mortar-board' } : {};
+
 /** A node that is not a member yet: it is being added, or its addition was interrupted. */
 function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
   const abandoned = node.state === 'abandoned';
@@ -165,6 +170,7 @@ function nodeRow(
       // Side bars are narrow; the full text is in the tooltip.
       description: short && localize(short),
       level,
+      ...exerciseIcon(level, topology),
       tooltip: nodeTooltip(node, topology),
       context: nodeCapabilities(kind, node, topology).join(' '),
       spoken: [node.name, healthWord(nodeHealth(node, topology).level), whole].join(', '),
@@ -287,6 +293,7 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
       label: topology.name,
       description: localize(describeTopologyInRow(topology, level, findings)),
       level,
+      ...exerciseIcon(level, topology),
       tooltip: withFindings(
         markdownTable(topology.name, [
           [t('State'), health],

@@ -158,7 +158,8 @@ function treeItem({ id, view, children }: Row, itemId: string): TreeItem {
   item.accessibilityInformation = { label: view.spoken };
   if (view.description !== undefined) item.description = view.description;
   // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
-  item.iconPath = view.level === undefined ? new ThemeIcon(view.icon ?? 'eye') : healthIcon(view.level);
+  item.iconPath =
+    view.level === undefined ? new ThemeIcon(view.icon ?? 'eye') : healthIcon(view.level, view.icon);
   // Neither trusted nor HTML: text from servers must not run commands or load anything.
   if (view.tooltip !== undefined) item.tooltip = new MarkdownString(view.tooltip);
   if (view.click) item.command = { ...view.click, arguments: [id] };
@@ -174,7 +175,7 @@ function collapsibleState(view: Row['view'], children: number): TreeItemCollapsi
 }
 
 /** Each level has its own shape, so that nothing depends on color alone. */
-function healthIcon(level: Level): ThemeIcon {
+function healthIcon(level: Level, pending = 'loading~spin'): ThemeIcon {
   switch (level) {
     case 'ok':
       return new ThemeIcon('pass-filled', new ThemeColor('testing.iconPassed'));
@@ -185,6 +186,6 @@ function healthIcon(level: Level): ThemeIcon {
     case 'off':
       return new ThemeIcon('circle-outline', new ThemeColor('disabledForeground'));
     case 'pending':
-      return new ThemeIcon('loading~spin');
+      return new ThemeIcon(pending);
   }
 }

@@ -1,0 +1,155 @@
+import type { Shape } from '../spec';
+import { type Text, text } from '../text';
+import type { StepId } from './progress';
+
+export const EXERCISES: Readonly<Record<Shape, { readonly title: Text; readonly summary: Text }>> = {
+  replication: {
+    title: text('Replication'),
+    summary: text('Give a master two replicas, and see a write reach them.'),
+  },
+  sentinel: {
+    title: text('Sentinel'),
+    summary: text('Set up three sentinels, stop the master, and watch them replace it.'),
+  },
+  cluster: {
+    title: text('Cluster'),
+    summary: text('Join six nodes, pair them up, and share out the 16384 slots.'),
+  },
+};
+
+/** What the learner reads about a step. */
+interface Lesson {
+  readonly title: Text;
+  /** What to achieve and why, without giving the command away. */
+  readonly task: Text;
+  readonly hint: Text;
+  /** How to see the result in a terminal, shown once the step is done. */
+  readonly verify: Text;
+}
+
+export const LESSONS: Readonly<Record<StepId, Lesson>> = {
+  firstReplica: {
+    title: text('Connect a replica'),
+    task: text(
+      'Every server starts as a master. Open a terminal below and make one node a replica of another, so that the data exists twice.',
+    ),
+    hint: text(
+      'On the future replica, run REPLICAOF with the master’s address and port. Do not use 127.0.0.1: in a container, that is the container itself.',
+    ),
+    verify: text('Check it: INFO replication on the replica shows master_link_status:up.'),
+  },
+  secondReplica: {
+    title: text('Connect a second replica'),
+    task: text(
+      'Make the remaining node a replica of the same master. Replicas can share the reads, and each is one more copy.',
+    ),
+    hint: text(
+      'It is the same command on the other node. A new replica discards its own keys and copies the master’s.',
+    ),
+    verify: text(
+      'Check it: INFO replication on the master lists both. A replica keeps its role after a restart only if you run CONFIG REWRITE on it.',
+    ),
+  },
+  write: {
+    title: text('Verify that writes are copied'),
+    task: text(
+      'Write any key on the master. It sends every write to its replicas, without waiting for them.',
+    ),
+    hint: text('Use SET with a key and a value. If the reply is READONLY, you are on a replica.'),
+    verify: text('Check it: GET on a replica returns your value, and SET there is refused.'),
+  },
+  replicas: {
+    title: text('Connect two replicas'),
+    task: text(
+      'Sentinels can only promote a node that already has the data. Open a terminal below and make two data nodes replicas of the third.',
+    ),
+    hint: text(
+      'On the future replica, run REPLICAOF with the master’s address and port. Do not use 127.0.0.1: in a container, that is the container itself.',
+    ),
+    verify: text('Check it: INFO replication on the master shows connected_slaves:2.'),
+  },
+  monitor: {
+    title: text('Monitor the master'),
+    task: text(
+      'Tell each sentinel to monitor the master under the name mymaster, with a quorum of 2: two must agree that it is down. They find the replicas and each other through the master.',
+    ),
+    hint: text(
+      'SENTINEL MONITOR takes the name, the master’s address, its port and the quorum. SENTINEL REMOVE with the name undoes it.',
+    ),
+    verify: text('Check it: SENTINEL CKQUORUM mymaster on a sentinel counts 3 usable sentinels.'),
+  },
+  timeouts: {
+    title: text('Detect failures sooner'),
+    task: text(
+      'By default, a master must be silent for 30 seconds to count as down. Set down-after-milliseconds to 5000 on each sentinel, and failover-timeout to 10000 so that a tied vote is repeated soon.',
+    ),
+    hint: text(
+      'SENTINEL SET takes the master’s name, then options and values. “No such master with that name” means that the name is not the one you monitor: mymaster.',
+    ),
+    verify: text('Check it: SENTINEL MASTER mymaster shows the settings of that sentinel.'),
+  },
+  failover: {
+    title: text('Cause a failover'),
+    task: text(
+      'Stop the master and watch the diagram. Writes fail until the sentinels have elected a leader, which promotes a replica.',
+    ),
+    hint: text('Run SHUTDOWN on the master, or stop it from its menu. Then wait about ten seconds.'),
+    verify: text(
+      'Check it: SENTINEL GET-MASTER-ADDR-BY-NAME mymaster returns the new address. This is how clients find the master.',
+    ),
+  },
+  rejoin: {
+    title: text('Bring the old master back'),
+    task: text(
+      'Start the stopped node. It does not get its role back: it becomes a replica of the new master.',
+    ),
+    hint: text(
+      'A stopped server takes no commands, so start it from its menu. The sentinels need about ten seconds to reconfigure it.',
+    ),
+    verify: text('Check it: INFO replication on the old master shows role:slave.'),
+  },
+  writeAgain: {
+    title: text('Verify the new master'),
+    task: text('Write any key on the new master. It must reach both replicas, the old master included.'),
+    hint: text('Use SET with a key and a value. If the reply is READONLY, you are on a replica.'),
+    verify: text('Check it: SET a key on the new master, and GET it on the old one.'),
+  },
+  meet: {
+    title: text('Introduce the nodes'),
+    task: text(
+      'Each node starts as a cluster of its own. Open a terminal below and introduce one node to the other five. They learn about each other by gossip.',
+    ),
+    hint: text(
+      'CLUSTER MEET takes another node’s address and port. It replies OK even if nothing is there, so check with CLUSTER NODES.',
+    ),
+    verify: text('Check it: CLUSTER NODES on any node lists all six, each with its id.'),
+  },
+  pair: {
+    title: text('Give each master a replica'),
+    task: text(
+      'Make three nodes replicas, one for each of the other three. If a master fails, the remaining masters elect its replica.',
+    ),
+    hint: text(
+      'On the future replica, run CLUSTER REPLICATE with the master’s id, not its address. CLUSTER MYID on the master shows the id.',
+    ),
+    verify: text('Check it: CLUSTER NODES shows each replica with the id of its master.'),
+  },
+  slots: {
+    title: text('Assign all slots'),
+    task: text(
+      'Every key belongs to one of the slots 0 to 16383. Give each master about a third. While even one slot has no owner, the cluster serves no keys.',
+    ),
+    hint: text(
+      'On each master, run CLUSTER ADDSLOTSRANGE with its first and last slot; both are included. CLUSTER ADDSLOTS takes single slots.',
+    ),
+    verify: text('Check it: CLUSTER INFO shows cluster_state:ok, and CLUSTER SLOTS shows who serves what.'),
+  },
+  spread: {
+    title: text('Verify that keys are spread'),
+    task: text(
+      'Write keys until every master has one. Any terminal will do: a node redirects you to the owner of the key’s slot.',
+    ),
+    hint: text('SET keys with different names. CLUSTER KEYSLOT with a name tells you its slot.'),
+    verify: text('Check it: DBSIZE counts only a node’s own keys, but GET finds each key from any terminal.'),
+  },
+};

@@ -1,0 +1,88 @@
+import { planStep, type StepAction } from '../domain/exercise/plan-step';
+import { awaitedNodes, currentStep, type StepId } from '../domain/exercise/progress';
+import { Failure } from '../domain/failure';
+import { refuseLoss } from '../domain/loss';
+import { nodeHealth } from '../domain/node-health';
+import type { OperationContext } from '../domain/operation-context';
+import { lossByFollowing } from '../domain/repair/discarded-data';
+import type { TopologySnapshot } from '../domain/snapshot';
+import { render, type Text, text } from '../domain/text';
+import type { EngineMonitor } from '../monitor/engine-monitor';
+import { startNodes, stopNodes } from './lifecycle';
+import { explained } from './node-handle';
+import { NotYet, waitUntil } from './wait';
+
+/** Enough for a failover after a split vote. */
+const STEP_MS = 90_000;
+
+const keyOf = (action: StepAction): string =>
+  `${action.node.id} ${action.kind === 'start' ? '' : action.command.join(' ')}`;
+
+/**
+ * Does what the learner is shown for a step, each action once, until the servers' state ticks it.
+ * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
+ */
+export async function performStep(
+  monitor: EngineMonitor,
+  topologyId: string,
+  step: StepId,
+  operation: OperationContext,
+): Promise<void> {
+  const performed = new Set<string>();
+  await waitUntil(
+    text('waiting for the servers to complete the step'),
+    async () => {
+      const topology = await monitor.askAll(topologyId);
+      if (!topology) throw new Failure(text('This topology no longer exists.'));
+      if (currentStep(topology) !== step) return true;
+      const actions = planStep(step, topology).filter((action) => !performed.has(keyOf(action)));
+      refuseLoss(
+        operation,
+        lossesOf(actions, topology),
+        text('Write the keys that you need to the master first.'),
+      );
+      await perform(monitor, actions, operation);
+      for (const action of actions) performed.add(keyOf(action));
+      const states = awaitedNodes(step, topology).map(
+        (node) => `${node.name}: ${render(nodeHealth(node, topology).sentence)}`,
+      );
+      return new NotYet(states.join('; '));
+    },
+    {
+      signal: operation.signal,
+      timeoutMs: STEP_MS,
+      everyMs: 250,
+      next: text('Check the findings, or start a new exercise.'),
+    },
+  );
+}
+
+const lossesOf = (actions: readonly StepAction[], topology: TopologySnapshot): Text[] =>
+  actions.flatMap((action) =>
+    action.kind === 'command' && action.copies && lossByFollowing(action.node.id, action.copies.id, topology)
+      ? [text('{0} would discard its own keys and copy those of {1}.', action.node.name, action.copies.name)]
+      : [],
+  );
+
+async function perform(
+  monitor: EngineMonitor,
+  actions: readonly StepAction[],
+  operation: OperationContext,
+): Promise<void> {
+  const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node.id);
+  if (stopped.length > 0) await startNodes(monitor, stopped, operation);
+  for (const action of actions) {
+    if (action.kind !== 'command') continue;
+    const { node, command } = action;
+    await operation.proveLock?.();
+    const what = text('{0}: {1}', node.name, command.join(' '));
+    operation.step(what);
+    try {
+      // SHUTDOWN has no reply that would tell success from a broken connection.
+      if (command[0] === 'SHUTDOWN') await stopNodes(monitor, [node.id], operation);
+      else await (await monitor.connectionTo(node.id)).run(command);
+    } catch (error) {
+      throw explained(what, error);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import { window } from 'vscode';
+import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../app/exercise';
+import { EXERCISES } from '../../domain/exercise/lessons';
+import { currentStep, STEPS } from '../../domain/exercise/progress';
+import { Cancelled, errorMessage } from '../../domain/failure';
+import { text } from '../../domain/text';
+import type { Command } from '../command-context';
+import { localize, t } from '../localize';
+import { surroundingsOf } from '../wizard/draft';
+import { askingAboutLoss } from './accept-loss';
+import { chooseEngine, pickTopology } from './pick';
+import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
+
+/** Asks only which exercise, creates its nodes, and opens the dashboard with its steps. */
+export const startExerciseCommand: Command = async (from) => {
+  const context = await chooseEngine(from, []);
+  const { monitor, log } = context;
+  const { defaultImage, takenNames, withFreePorts } = await surroundingsOf(monitor);
+  const items = (['replication', 'sentinel', 'cluster'] as const).map((shape) => ({
+    label: localize(EXERCISES[shape].title),
+    description: t('{0} steps', STEPS[shape].length),
+    detail: localize(EXERCISES[shape].summary),
+    shape,
+  }));
+  const { shape } = await quickPick(items, { placeHolder: t('Select an exercise') });
+  const taken = await takenNames();
+  let name = 'learn';
+  for (let n = 2; taken.includes(name); n++) name = `learn${n}`;
+  const id = await withNotificationProgress(log, t('Creating {0}', name), true, async (operation) =>
+    startExercise(context, await withFreePorts(exerciseSpec(shape, name, defaultImage)), operation),
+  );
+  context.reveal(id).catch((error: unknown) => log.warn(`after creation: ${errorMessage(error)}`));
+  context.openDashboard(id);
+};
+
+export const doExerciseStepCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'showable');
+  await askingAboutLoss((acceptLoss) =>
+    withNotificationProgress(context.log, t('Do It for Me'), true, (operation) =>
+      doExerciseStep(context, topology, { ...operation, acceptLoss }),
+    ),
+  );
+};
+
+export const endExerciseCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'showable');
+  if (currentStep(topology)) {
+    const end = t('End Exercise');
+    const detail = t(
+      'You cannot resume it. Its nodes stay as they are, and whatever is not connected is reported as a problem.',
+    );
+    if ((await window.showWarningMessage(t('End this exercise?'), { modal: true, detail }, end)) !== end)
+      throw new Cancelled();
+  }
+  await endExercise(context, topology);
+};

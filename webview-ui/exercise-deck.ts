@@ -1,0 +1,12 @@
+import { LESSONS } from '../src/domain/exercise/lessons';
+import { currentStep, describeProgress } from '../src/domain/exercise/progress';
+import { text } from '../src/domain/text';
+import { localize } from './l10n';
+import type { Scene } from './scene';
+
+/** The deck's sentence during an exercise; undefined if there is none, or if a problem matters more. */
+export function exerciseSentence({ snapshot, health }: Scene): string | undefined {
+  const [step, progress] = [currentStep(snapshot), describeProgress(snapshot)];
+  if (!step || !progress || health.level !== 'pending') return undefined;
+  return localize(text('{0}: {1}', progress, LESSONS[step].title));
+}

@@ -16,7 +16,7 @@ import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-top
 import { NotYet, settleAll, waitUntil } from '../wait';
 import { waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
-import { choosePorts, createTopology, markComplete, PROOF_MS } from './create-topology';
+import { choosePorts, createTopology, type LoadData, markComplete, PROOF_MS } from './create-topology';
 
 /** Restarted servers load their data, and replicas reconnect. In ms. */
 const READY_MS = 60_000;
@@ -34,15 +34,17 @@ export async function bringUp(
   secrets: Secrets,
   operation: OperationContext,
   file: string,
+  loadData?: LoadData,
 ): Promise<{ id: string; made: boolean }> {
   const engine = await monitor.connect();
   await monitor.relist();
   const there = ofName(monitor, spec.name);
   if (!there) {
     const free = await choosePorts(engine, spec);
-    const { id } = await createTopology(monitor, free, secrets, operation, { file });
+    const { id } = await createTopology(monitor, free, secrets, operation, { file, loadData });
     return { id, made: true };
   }
+  if (there.state === 'incomplete' && there.spec?.seeded) throw withoutItsData(there);
   if (there.state !== 'complete') throw notToBringUp(there, there.state);
   const stopped = there.nodes.filter((node) => capabilities(node).includes('startable'));
   if (stopped.length > 0) {
@@ -54,6 +56,13 @@ export async function bringUp(
   await waitReady(monitor, there.id, READY_MS, operation);
   return { id: there.id, made: false };
 }
+
+/** Loading the data again could overwrite what programs have written since. */
+const withoutItsData = ({ id, name }: TopologySnapshot): Failure =>
+  new Failure(
+    text('{0} cannot be finished: its creation was interrupted before all its data was loaded', name),
+    { next: text('Remove it and create it again.'), remedies: ['removeTopology'], about: id },
+  );
 
 function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologyState, 'complete'>): Failure {
   switch (state) {
@@ -92,6 +101,7 @@ export async function finishTopology(
   const before = monitor.store.get(topologyId);
   const spec = before?.spec;
   if (!before || !spec) throw new Failure(text('This topology no longer exists.'));
+  if (spec.seeded && before.state !== 'complete') throw withoutItsData(before);
   if (before.nodes.length < nodeCount(spec)) {
     throw new Failure(
       text(

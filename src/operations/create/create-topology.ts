@@ -53,6 +53,9 @@ import { launchNodes } from './launch-nodes';
 /** How long the readiness checks may take to pass once the nodes are connected, in ms. */
 export const PROOF_MS = 20_000;
 
+/** Loads the first data of a new topology. If it throws, the topology is removed. */
+export type LoadData = (topologyId: string, operation: OperationContext) => Promise<void>;
+
 interface CreationOptions {
   /** Identifies the topology file it is created from, if any. */
   readonly file?: string | undefined;
@@ -64,6 +67,7 @@ interface CreationOptions {
   readonly unconnected?: boolean;
   /** Makes it the exercise about its shape, which begins with unconnected nodes. */
   readonly exercise?: boolean;
+  readonly loadData?: LoadData | undefined;
 }
 
 /**
@@ -73,11 +77,21 @@ interface CreationOptions {
  */
 export async function createTopology(
   monitor: EngineMonitor,
-  spec: Spec,
+  wanted: Spec,
   given: Secrets,
   operation: OperationContext,
-  { file, id = randomUUID(), machines, exercise = false, unconnected = exercise }: CreationOptions = {},
+  {
+    file,
+    id = randomUUID(),
+    machines,
+    exercise = false,
+    unconnected = exercise,
+    loadData,
+  }: CreationOptions = {},
 ): Promise<{ id: string }> {
+  // The spec may be that of another topology.
+  const { seeded: _, ...unseeded } = wanted;
+  const spec: Spec = loadData ? { ...unseeded, seeded: true } : unseeded;
   const engine = await monitor.connect();
   const places = machines ?? engine.machines;
   refuseBadSpec(monitor, places, spec);
@@ -121,6 +135,7 @@ export async function createTopology(
       assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
     }
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
+    await loadData?.(id, operation);
     await markComplete(engine, made);
     throwIfCancelled(operation.signal);
     proven = true;

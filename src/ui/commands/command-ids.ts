@@ -64,6 +64,9 @@ export const COMMAND_IDS = [
   'redisTopologyLab.deleteSavedData',
   'redisTopologyLab.showIgnored',
   'redisTopologyLab.showLog',
+  'redisTopologyLab.startExercise',
+  'redisTopologyLab.doExerciseStep',
+  'redisTopologyLab.endExercise',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

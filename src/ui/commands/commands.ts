@@ -13,6 +13,7 @@ import { exportBackupCommand, importDataCommand } from './backup-files';
 import type { CommandId } from './command-ids';
 import { drillCommand } from './drill';
 import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuiltIn } from './engines';
+import { doExerciseStepCommand, endExerciseCommand, startExerciseCommand } from './exercise';
 import { exportTopology } from './export';
 import { failoverCommand } from './failover';
 import {
@@ -130,4 +131,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.deleteSavedData': deleteSavedDataCommand,
   'redisTopologyLab.showIgnored': showIgnored,
   'redisTopologyLab.showLog': showLog,
+  'redisTopologyLab.startExercise': startExerciseCommand,
+  'redisTopologyLab.doExerciseStep': doExerciseStepCommand,
+  'redisTopologyLab.endExercise': endExerciseCommand,
 };

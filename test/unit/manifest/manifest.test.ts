@@ -111,6 +111,7 @@ describe('commands', () => {
       'exportBackup',
       'deleteSavedData',
       'showIgnored',
+      'startExercise',
     ]);
   });
 });

@@ -14,6 +14,11 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.createTopology':
         'Creates a replication group, a Sentinel deployment or a cluster, and verifies that it works.',
       'redisTopologyLab.createTopologyHere': 'Creates a topology on the engine in whose row it is clicked.',
+      'redisTopologyLab.startExercise':
+        'Creates unconnected nodes, and shows the steps for connecting them by hand in the dashboard.',
+      'redisTopologyLab.doExerciseStep':
+        'Sends the commands that the current step of an exercise still needs.',
+      'redisTopologyLab.endExercise': 'Turns an exercise into an ordinary topology.',
       'redisTopologyLab.finishTopology':
         'Completes a topology whose creation was interrupted, for example because the window was closed.',
       'redisTopologyLab.removeTopology':

@@ -1,17 +1,15 @@
+import { drillPhases, type Phase } from '../src/domain/drill/drill-phases';
 import {
   BEFORE_FAULT_MS,
   type ClientImpact,
   COUNTED_MS,
   type DrillReport,
   longestWait,
-  type Occurrence,
   type Outage,
 } from '../src/domain/drill/drill-result';
-import { text } from '../src/domain/text';
 import { heading } from './controls';
 import { type Child, el, svg, type VNode } from './elements';
 import { duration, localize, t } from './l10n';
-import { afterCause } from './rail/activity';
 
 /** Converts ms after the fault to a position in the charts, as a fraction of their width. */
 type Place = (ms: number) => number;
@@ -37,6 +35,8 @@ export function course(drill: DrillReport): VNode {
   const until = counts * COUNTED_MS - BEFORE_FAULT_MS;
   const all = felt.flatMap(({ waits }) => waits);
   const longest = all.find(({ forMs }) => forMs === longestWait(felt));
+  const phases = drillPhases(drill);
+  const [slowest] = [...phases].sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
   const step = [1, 2, 5, 10, 20, 30, 60].find((s) => until / 1000 / s <= 10) ?? 120;
   const ticks = Array.from({ length: Math.floor(until / 1000 / step) + 1 }, (_, i) => i * step);
   return el(
@@ -59,7 +59,7 @@ export function course(drill: DrillReport): VNode {
       'div',
       { class: 'happened' },
       longest && waitBox(longest, place),
-      el('ol', {}, ...moments(drill, longest, until).map((moment) => momentRow(moment, place))),
+      el('ol', {}, ...phases.map((phase) => phaseRow(phase, phase === slowest, place))),
     ),
     el(
       'div',
@@ -106,53 +106,9 @@ function writes(
   );
 }
 
-/** Events within this interval count as one moment, which the first of them represents, ms. */
-const SAME_MOMENT_MS = 10;
-
-/** The chart shows only the main phases; all events are listed below it. */
-const MOST_PHASES = 5;
-
-/** The first event, and those that were waited for longest. */
-function phases(events: readonly Occurrence[]): Occurrence[] {
-  return events
-    .map((event, i) => ({ event, ms: event.afterMs - (events[i - 1]?.afterMs ?? Number.NEGATIVE_INFINITY) }))
-    .sort((a, b) => b.ms - a.ms)
-    .slice(0, MOST_PHASES)
-    .map(({ event }) => event);
-}
-
-interface Moment extends Occurrence {
-  /** Start of the interval that led to this moment, ms after the fault; undefined if clients were not waiting. */
-  readonly since: number | undefined;
-  readonly isLongest: boolean;
-}
-
-/** @param until when the clients stopped, ms after the fault */
-function moments({ events }: DrillReport, wait: Outage | undefined, until: number): readonly Moment[] {
-  const first: Occurrence[] = [];
-  for (const event of events)
-    if (event.afterMs - (first.at(-1)?.afterMs ?? Number.NEGATIVE_INFINITY) > SAME_MOMENT_MS)
-      first.push(event);
-  const end = wait ? wait.fromMs + wait.forMs : Number.NEGATIVE_INFINITY;
-  const all = phases(wait ? first.filter(({ afterMs }) => afterMs <= end) : first);
-  if (end < until && wait) all.push({ afterMs: end, what: text('Clients can write again') });
-  all.sort((a, b) => a.afterMs - b.afterMs);
-  const since = (i: number) => (i > 0 ? (all[i - 1]?.afterMs ?? 0) : (wait?.fromMs ?? 0));
-  const lengths = all.map(({ afterMs }, i) => (afterMs <= end ? afterMs - since(i) : 0));
-  const longest = lengths.indexOf(Math.max(0, ...lengths));
-  return all.map((moment, i) => ({
-    ...moment,
-    since: moment.afterMs <= end ? since(i) : undefined,
-    isLongest: wait !== undefined && i === longest,
-  }));
-}
-
-/**
- * A moment and the interval before it. The text goes where there is the most space: after the bar, before it or inside
- * it.
- */
-function momentRow({ afterMs, what, since = afterMs, isLongest }: Moment, place: Place): VNode {
-  const [from, to] = [place(since), place(afterMs)];
+/** The text goes where there is the most space: after the bar, before it or inside it. */
+function phaseRow({ fromMs, toMs, what }: Phase, isLongest: boolean, place: Place): VNode {
+  const [from, to] = [place(fromMs), place(toMs)];
   const rooms = [1 - to, from, to - from];
   const side = ['after', 'before', 'within'][rooms.indexOf(Math.max(...rooms))];
   const words = localize(what);
@@ -163,6 +119,6 @@ function momentRow({ afterMs, what, since = afterMs, isLongest }: Moment, place:
       css: { '--from': percentOf(from), '--to': percentOf(to) },
     },
     el('i', {}),
-    el('span', { title: words }, el('b', {}, afterCause(afterMs)), ` ${words}`),
+    el('span', { title: words }, words, toMs > fromMs && el('b', {}, ` ${duration(toMs - fromMs)}`)),
   );
 }

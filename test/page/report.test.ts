@@ -72,9 +72,14 @@ test('the wait is marked where writes stop, and what happened then shows what it
   expect(wait.width).toBeCloseTo(all.width * (6.2 / 20), -1);
   expect(await report(o).locator('.writes .wait').textContent()).toBe('6.2 s');
   const rows = await report(o).locator('.happened li').allTextContents();
-  expect(rows[0]).toBe('+42 ms sessions-6379 was killed (exit code 137)');
-  expect(rows.slice(4)).toEqual(['+5.59 s sessions-6380 is master', '+6.23 s Clients can write again']);
-  expect(await report(o).locator('.happened .longest').textContent()).toContain('no reply for 5 s');
+  expect(rows).toEqual([
+    'The sentinels wait for a reply 5.1 s',
+    'They elect a leader, which chooses a replica 147 ms',
+    'sessions-6380 is promoted 305 ms',
+    'Clients find the new master 641 ms',
+    'The fault is undone',
+  ]);
+  expect(await report(o).locator('.happened .longest').textContent()).toBe(rows[0]);
   await report(o).locator('summary').click();
   expect(await report(o).locator('details dt').count()).toBe(sentinelDrill.events.length);
   await o.close();

@@ -58,13 +58,31 @@ function old(): PageSnapshot {
   return { ...snapshot, nodes };
 }
 
-test('where no server counts per slot, there is no switch; where one does, nobody is asked before it is chosen', async () => {
+test('where no server counts per slot, there is no switch; servers created elsewhere are not asked before it is chosen', async () => {
   const o = await open();
   await o.show(old());
   expect(await choices(o).count()).toBe(0);
-  await o.show(cluster());
+  await o.show({ ...cluster(), origin: 'discovered' });
   expect(await choices(o).allTextContents()).toEqual(['Owners', 'Keys']);
   expect(await questions(o)).toEqual([]);
+  await o.close();
+});
+
+test('keys are shown from the start, in their owners’ colors; evenly filled slots are not listed', async () => {
+  const o = await open({ clock: true });
+  await o.show(cluster());
+  await answer(o, told({ keys: slots({}).fill(3) }));
+  const colors = await section(o)
+    .locator('.ribbon canvas')
+    .first()
+    .evaluate((canvas: HTMLCanvasElement) => {
+      const row = canvas.getContext('2d')?.getImageData(0, 20, canvas.width, 1).data ?? new Uint8Array();
+      return new Set(new Uint32Array(row.buffer).filter((pixel) => pixel !== 0)).size;
+    });
+  expect(colors).toBe(3);
+  await choose(o, 'Keys');
+  expect(await words(o)).toContain('with 3 keys');
+  expect(await section(o).locator('[aria-label="Busiest slots"]').count()).toBe(0);
   await o.close();
 });
 

@@ -39,8 +39,8 @@ export async function facts(o: Opened): Promise<Record<string, string>> {
   return Object.fromEntries(pairs);
 }
 
-/** The calls that the page has sent to the extension. */
+/** The calls that the page has sent to the extension, apart from its own polling. */
 export const calls = async (o: Opened) =>
   (await o.sent()).flatMap((message) =>
-    message.kind === 'call' ? [{ id: message.id, ...message.call }] : [],
+    message.kind === 'call' && message.call.name !== 'slotStats' ? [{ id: message.id, ...message.call }] : [],
   );

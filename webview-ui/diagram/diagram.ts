@@ -1,5 +1,5 @@
 import { keySlot } from '../../src/domain/slots/key-slot';
-import { SLOT_COUNT } from '../../src/domain/slots/slot-ranges';
+import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/domain/slots/slot-ranges';
 import { leaderOf } from '../../src/domain/topology';
 import { heading, iconButton, textButton } from '../controls';
 import { type Child, el, type VNode } from '../elements';
@@ -118,6 +118,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
   const masterIds = shards.map((s) => s.master?.id);
   const plan = openPlan(scene);
   const moves = typeof plan === 'object' && plan.kind === 'move' ? plan.moves : [];
+  const planned = moves.reduce<readonly SlotRange[]>((all, { slots }) => uniteSlots(all, slots), []);
   return [
     heading(
       'shape-title',
@@ -128,8 +129,8 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
       ...zoom(act.redraw),
       toggle,
     ),
-    heat?.looked && heatWords(heat.looked),
-    ribbon(runs, heat?.looked, act.redraw),
+    heat?.isChosen && heat.looked && heatWords(heat.looked),
+    ribbon(runs, planned, heat?.looked, act.redraw),
     el('p', { class: 'unseen', key: 'spoken', 'aria-live': 'polite' }, spoken()),
     rows === 1 && slotBands(runs, moves, masterIds, width),
     rows === 1 || shards.length <= MOST_CARDS
@@ -152,7 +153,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
           ),
         )
       : tiles(scene),
-    hottestTable(heat?.looked?.heat, runs, act.redraw),
+    heat?.isChosen && hottestTable(heat.looked?.heat, runs, act.redraw),
   ];
 }
 

@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from '../../src/domain/slots/slot-ranges';
+import { SLOT_COUNT, type SlotRange, slotsInBoth, slotsWithout } from '../../src/domain/slots/slot-ranges';
 import { widthOf } from '../measure';
 import type { SlotRun } from './owners';
 import { type Palette, readPalette, themeRevision } from './tints';
@@ -22,11 +22,15 @@ interface Sheet {
 const drawn = new WeakMap<Element, readonly unknown[]>();
 
 /** Draws the ribbon of all slots, unless nothing has changed. */
-export function drawRibbon(canvas: HTMLCanvasElement, runs: readonly SlotRun[]): void {
+export function drawRibbon(
+  canvas: HTMLCanvasElement,
+  runs: readonly SlotRun[],
+  planned: readonly SlotRange[],
+): void {
   const width = widthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
   const { window, cursor } = view;
-  const look = [runs, width, scale, themeRevision(), window.first, window.count, cursor];
+  const look = [runs, planned.join(), width, scale, themeRevision(), window.first, window.count, cursor];
   const before = drawn.get(canvas);
   if (width === 0 || (before && look.every((part, i) => part === before[i]))) return;
   drawn.set(canvas, look);
@@ -39,8 +43,16 @@ export function drawRibbon(canvas: HTMLCanvasElement, runs: readonly SlotRun[]):
   pen.scale(scale, scale);
   const x = (slot: number) => ((slot - window.first) / window.count) * width;
   const sheet = { pen, width, colors: readPalette(canvas), window, x };
-  const seen = runs.filter(({ range }) => range[1] >= window.first && range[0] < window.first + window.count);
-  for (const run of seen) if (run.state === 'served') drawServed(sheet, run);
+  const isSeen = ([first, last]: SlotRange): boolean =>
+    last >= window.first && first < window.first + window.count;
+  const seen = runs.filter(({ range }) => isSeen(range));
+  const served = seen.filter(({ state }) => state === 'served');
+  for (const run of served)
+    for (const range of slotsWithout([run.range], planned).filter(isSeen))
+      drawServed(sheet, { ...run, range });
+  for (const run of served)
+    for (const range of slotsInBoth([run.range], planned).filter(isSeen))
+      drawUnusual(sheet, { ...run, range });
   for (const run of seen) if (run.state !== 'served') drawUnusual(sheet, run);
   if (window.count < SLOT_COUNT) drawOverview(sheet);
   if (cursor !== undefined) drawCursor(sheet, cursor);
@@ -73,13 +85,14 @@ function fill({ pen, colors }: Sheet, { tint }: SlotRun, from: number, w: number
 
 /**
  * Draws hatching: rising in the error or warning color for slots that are not served or disputed, falling in the text
- * color for moving slots.
+ * color for slots that are moving or planned to.
  */
 function drawUnusual(sheet: Sheet, run: SlotRun): void {
   const { pen, colors } = sheet;
   const { from, w: exact } = extent(sheet, run);
   const w = Math.max(exact, LEAST_SEEN);
-  const isMoving = run.state === 'migrating' || run.state === 'importing';
+  const isPlanned = run.state === 'served';
+  const isMoving = isPlanned || run.state === 'migrating' || run.state === 'importing';
   pen.save();
   pen.beginPath();
   pen.rect(from, 0, w, HEIGHT);
@@ -98,7 +111,7 @@ function drawUnusual(sheet: Sheet, run: SlotRun): void {
   pen.globalAlpha = 1;
   pen.strokeRect(from + 0.5, 0.5, Math.max(w - 1, 1), HEIGHT - 1);
   pen.restore();
-  label(sheet, stretchLabel(run), from, w, true);
+  if (!isPlanned) label(sheet, stretchLabel(run), from, w, true);
 }
 
 function label({ pen, colors }: Sheet, words: string, from: number, w: number, cleared = false): void {

@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from '../../src/domain/slots/slot-ranges';
+import { SLOT_COUNT, type SlotRange } from '../../src/domain/slots/slot-ranges';
 import { UNTOLD } from '../../src/domain/slots/slot-stats';
 import { el, type VNode } from '../elements';
 import { t } from '../l10n';
@@ -18,8 +18,14 @@ import { ownerWords, slotLabel } from './words';
  * The ribbon of all slots: owners by position and name, unusual states hatched. For the keyboard and screen readers it
  * is a slider over slots: the number is announced immediately, and the owner once no more keys are pressed. Bars for
  * the chosen metric appear above it.
+ * @param planned the slots that the open form would move
  */
-export function ribbon(stretches: readonly SlotRun[], looked: HeatView['looked'], redraw: () => void): VNode {
+export function ribbon(
+  stretches: readonly SlotRun[],
+  planned: readonly SlotRange[],
+  looked: HeatView['looked'],
+  redraw: () => void,
+): VNode {
   const cursor = view.cursor ?? view.window.first;
   const moved = () => {
     if (view.cursor !== undefined)
@@ -67,12 +73,12 @@ export function ribbon(stretches: readonly SlotRun[], looked: HeatView['looked']
       el('canvas', {
         key: 'heat',
         'aria-hidden': 'true',
-        after: (canvas) => paintBars(canvas as HTMLCanvasElement, looked.heat),
+        after: (canvas) => paintBars(canvas as HTMLCanvasElement, looked.heat, stretches),
       }),
     el('canvas', {
       key: 'owners',
       'aria-hidden': 'true',
-      after: (canvas) => drawRibbon(canvas as HTMLCanvasElement, stretches),
+      after: (canvas) => drawRibbon(canvas as HTMLCanvasElement, stretches, planned),
     }),
   );
 }
@@ -80,6 +86,8 @@ export function ribbon(stretches: readonly SlotRun[], looked: HeatView['looked']
 /** Describes the slot under the pointer or, if there is none, at the cursor. */
 export function readout(stretches: readonly SlotRun[], looked: HeatView['looked']): string {
   const slot = view.hovered ?? view.cursor;
+  if (slot === undefined && looked?.round.kind === 'refused')
+    return t('Slot statistics could not be read: {0}', looked.round.why);
   if (slot === undefined) return t('Hover over a slot, or press an arrow key');
   return `${slotLabel(stretches, slot)}${heatAt(looked, slot)}`;
 }

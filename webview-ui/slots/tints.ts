@@ -6,8 +6,6 @@ export const tintClass = (shard: number): string => `o${shard % OWNERS.length}`;
 
 export interface Palette {
   readonly tint: (shard: number) => string;
-  /** For bars that show an amount. */
-  readonly heat: string;
   readonly text: string;
   readonly dim: string;
   readonly background: string;
@@ -25,7 +23,6 @@ export function readPalette(element: Element): Palette {
   const outline = style.getPropertyValue('--vscode-contrastBorder').trim() || undefined;
   return {
     tint: (shard) => read(`--${tintClass(shard)}`),
-    heat: outline ? read('--fg') : read('--o0'),
     text: read('--fg'),
     dim: read('--dim'),
     background: read('--bg'),

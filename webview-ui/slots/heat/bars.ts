@@ -1,7 +1,9 @@
 import { widthOf } from '../../measure';
+import type { SlotRun } from '../owners';
 import { readPalette, themeRevision } from '../tints';
 import { view } from '../view';
 import type { Window } from '../window';
+import { stretchAt } from '../words';
 import type { Heat } from './metric';
 
 const HEIGHT = 34;
@@ -19,12 +21,12 @@ export function peaks(numbers: readonly number[], { first, count }: Window, bars
   });
 }
 
-/** Draws the bars above the ribbon: the higher the value, the taller and more opaque. Slots without data are dotted. */
-export function paintBars(canvas: HTMLCanvasElement, heat: Heat | undefined): void {
+/** Draws the bars above the ribbon in the colors of the slots' owners. Slots without data are dotted. */
+export function paintBars(canvas: HTMLCanvasElement, heat: Heat | undefined, runs: readonly SlotRun[]): void {
   const width = widthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
   const { window } = view;
-  const look = [heat, width, scale, themeRevision(), window.first, window.count];
+  const look = [heat, runs, width, scale, themeRevision(), window.first, window.count];
   const before = drawn.get(canvas);
   if (width === 0 || (before && look.every((part, i) => part === before[i]))) return;
   drawn.set(canvas, look);
@@ -37,7 +39,7 @@ export function paintBars(canvas: HTMLCanvasElement, heat: Heat | undefined): vo
   pen.scale(scale, scale);
   const colors = readPalette(canvas);
   const full = heat.top[0]?.value ?? 0;
-  const bars = Math.max(1, Math.min(Math.floor(width / 2), window.count));
+  const bars = Math.max(1, Math.min(Math.floor(width / 4), window.count));
   const step = width / bars;
   peaks(heat.numbers, window, bars).forEach((peak, bar) => {
     const untold = peak < 0;
@@ -45,8 +47,9 @@ export function paintBars(canvas: HTMLCanvasElement, heat: Heat | undefined): vo
     const share = full > 0 ? Math.max(peak, 0) / full : 0;
     // Any value above zero stays visible, however small it is compared to the highest.
     const h = share > 0 ? Math.max(share * (FLOOR - 2), 2) : 1;
-    pen.globalAlpha = share > 0 ? (colors.outline ? 1 : 0.45 + 0.55 * share) : 0.35;
-    pen.fillStyle = share > 0 ? colors.heat : colors.dim;
-    pen.fillRect(bar * step, FLOOR - h, Math.max(step - (step > 6 ? 1 : 0), 1), h);
+    pen.globalAlpha = share > 0 ? (colors.outline ? 1 : 0.5 + 0.3 * share) : 0.35;
+    const run = stretchAt(runs, window.first + Math.floor(((bar + 0.5) * window.count) / bars));
+    pen.fillStyle = share > 0 && run ? colors.tint(run.tint) : colors.dim;
+    pen.fillRect(Math.round(bar * step), FLOOR - h, Math.max(Math.floor(step) - 1, 1), h);
   });
 }

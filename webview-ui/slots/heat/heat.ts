@@ -1,14 +1,19 @@
 import { countsPerSlot, isSlotHeat, type SlotMetric } from '../../../src/domain/slots/slot-stats';
 import type { Scene } from '../../scene';
 import { choices, type Heat, heatOf, type Shown, type SlotStatsState } from './metric';
-import { Poller } from './poller';
+import { PAUSE_MS, Poller } from './poller';
 
 const watch = new Poller(isSlotHeat);
-let shown: Shown = 'owners';
+let chosen: Shown | undefined;
+
+/** Delay between queries until the user chooses a metric: each answer has 16,384 rows. ms */
+const GLANCE_MS = 10_000;
 
 /** The heat shown in this render. */
 export interface HeatView {
   readonly shown: Shown;
+  /** Whether the user asked for it. Only then is it explained, and the busiest slots are listed. */
+  readonly isChosen: boolean;
   readonly choices: readonly Shown[];
   readonly choose: (shown: Shown) => void;
   /** The chosen metric and its data; undefined while only owners are shown. */
@@ -21,15 +26,19 @@ export interface HeatView {
 export function heatView(scene: Scene): HeatView | undefined {
   const offered = countsPerSlot(scene.snapshot);
   const { ask, redraw } = scene.act;
-  if (offered && shown !== 'owners') watch.want(() => ask({ name: 'slotStats' }), redraw);
+  // Servers that others run get no expensive command unasked.
+  const shown = chosen ?? (scene.snapshot.origin === 'created' ? 'keys' : 'owners');
+  if (offered && shown !== 'owners')
+    watch.want(() => ask({ name: 'slotStats' }), redraw, chosen ? PAUSE_MS : GLANCE_MS);
   else watch.stop();
   if (!offered) return undefined;
   const { round } = watch;
   return {
     shown,
+    isChosen: chosen !== undefined,
     choices: choices(round, shown),
     choose: (next) => {
-      shown = next;
+      chosen = next;
       redraw();
     },
     looked: shown === 'owners' ? undefined : { metric: shown, round, heat: heatOf(round, shown) },

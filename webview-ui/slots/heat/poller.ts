@@ -24,6 +24,7 @@ export class Poller<T> {
   #last: T | undefined;
   #wanted = false;
   #under = false;
+  #pauseMs = PAUSE_MS;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(isAnswer: (value: unknown) => value is T) {
@@ -34,7 +35,12 @@ export class Poller<T> {
     return this.#round;
   }
 
-  want(ask: Ask, redraw: () => void): void {
+  want(ask: Ask, redraw: () => void, pauseMs = PAUSE_MS): void {
+    if (pauseMs < this.#pauseMs) {
+      clearTimeout(this.#timer);
+      this.#timer = undefined;
+    }
+    this.#pauseMs = pauseMs;
     this.#wanted = true;
     if (!this.#under && this.#timer === undefined) void this.#next(ask, redraw);
   }
@@ -57,7 +63,7 @@ export class Poller<T> {
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       void this.#next(ask, redraw);
-    }, PAUSE_MS);
+    }, this.#pauseMs);
     this.#wanted = false;
     redraw();
     if (!this.#wanted) this.stop();

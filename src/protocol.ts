@@ -1,5 +1,6 @@
 import { FAULTS, type Fault } from './domain/drill/plan-drill';
 import type { Finding } from './domain/findings/rule';
+import type { OutagePeriod } from './domain/history/outage-log';
 import type { HistoryData } from './domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress, MoveMethod } from './domain/migration/migration-progress';
 import { areMoves, type Move } from './domain/migration/moves';
@@ -230,6 +231,8 @@ export type ToPage =
   | { readonly kind: 'findings'; readonly findings: readonly Finding[] }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
+  /** The outages of the last five minutes. Until the first of these messages arrives, the page shows none. */
+  | { readonly kind: 'outages'; readonly outages: readonly OutagePeriod[] }
   /** The topology no longer exists. */
   | { readonly kind: 'gone' }
   /** The engine is not responding, so the page shows stale data; undefined once it responds again. */
@@ -321,6 +324,7 @@ export function parseToPage(raw: unknown): ToPage | undefined {
           (v.node === undefined || typeof v.node === 'string')))) ||
     (v.kind === 'findings' && Array.isArray(v.findings) && v.findings.every(isFinding)) ||
     (v.kind === 'programs' && areConnectedPrograms(v.programs)) ||
+    (v.kind === 'outages' && Array.isArray(v.outages) && v.outages.every(Array.isArray)) ||
     v.kind === 'gone' ||
     v.kind === 'engine' ||
     (v.kind === 'working' && Number.isSafeInteger(v.id)) ||

@@ -5,12 +5,13 @@ import { formatBytes } from '../src/domain/format';
 import { isBeingDemoted, troubles } from '../src/domain/node-health';
 import { openSlots } from '../src/domain/slots/slot-owners';
 import type { Answer, TopologyState } from '../src/domain/snapshot';
-import { lagBytes, rightfulMaster } from '../src/domain/topology';
+import { lagBytes, observedRole, rightfulMaster } from '../src/domain/topology';
 import type { TopologyAction } from '../src/protocol';
 import { actionLabel } from './action-labels';
 import { iconButton, textButton } from './controls';
 import { cell, type Deck, type Tone, told } from './deck-parts';
 import { type Child, el, type VNode } from './elements';
+import { recentTakeover } from './events';
 import { type IconName, icon } from './icons';
 import { clock, duration, localize, number, t } from './l10n';
 import { migrationDeck } from './migration/progress';
@@ -27,7 +28,7 @@ const SIGNS: Readonly<Record<Tone, IconName>> = {
   off: 'circle-large',
 };
 
-/** The current state: one sentence and one row of figures, always at the same height. */
+/** The current state: one sentence and one row of figures. It only grows if its words need more lines. */
 export function deck(scene: Scene): VNode {
   const { tone, says, title = says, aside = [], cells } = content(scene);
   return el(
@@ -68,7 +69,6 @@ function content(scene: Scene): Deck {
       title: whole,
       aside: [elapsed && el('span', { key: 'count', class: 'count' }, elapsed), findingsButton(scene)],
       cells: told(
-        // The label is never cut off, however long the cause is.
         [since === undefined ? t('What happened') : t('What happened at {0}', clock(since)), localize(cause)],
         [t('What clients see'), localize(clientsSee)],
         [t('What to do'), localize(whatToDo)],
@@ -89,7 +89,7 @@ function content(scene: Scene): Deck {
   if (addition) return addition;
   const state = {
     tone: health.level === 'pending' ? 'busy' : health.level,
-    says: health.level === 'ok' ? summary(scene) : troubleOf(scene, whole),
+    says: health.level === 'ok' ? summary(scene) : afterTakeover(scene, troubleOf(scene, whole)),
     title: whole,
   } as const;
   if (isStopped(snapshot))
@@ -144,6 +144,19 @@ const actionButton = (
     kind,
     disabled: runningAction()?.kind === 'running',
   });
+
+/** Puts the news of a failover first while the old master is still down. */
+function afterTakeover({ events, asOf, snapshot, findings, healthOf }: Scene, trouble: string): string {
+  const takeover = recentTakeover(events, asOf)?.takeover;
+  const [old, heir] = [takeover?.from, takeover?.to].map((id) => snapshot.nodes.find((n) => n.id === id));
+  if (!old || !heir || old.answer.kind === 'data' || observedRole(heir) !== 'master') return trouble;
+  const isOnlyTrouble =
+    findings.every(({ severity }) => severity === 'info') &&
+    snapshot.nodes.every((node) => node === old || healthOf(node).level === 'ok');
+  return isOnlyTrouble
+    ? t('{0} took over from {1}, which is down', heir.name, old.name)
+    : t('{0} took over; {1}', heir.name, trouble);
+}
 
 /** The worst problem; the rail lists all of them. */
 const troubleOf = ({ findings, health, snapshot }: Scene, whole: string): string => {

@@ -14,3 +14,12 @@ export function withChange(events: Events, { changed, removed }: TimelineChange)
   const stale = new Set([...changed.map((e) => e.id), ...removed]);
   return eventsFrom([...changed, ...events.filter((e) => !stale.has(e.id))]);
 }
+
+/** A failover is news for as long as the chart shows it, ms. */
+const RECENT_MS = 300_000;
+
+/** The latest failover, if it is recent and replaced a master that had failed. */
+export function recentTakeover(events: Events, now: number): TimelineEntry | undefined {
+  const latest = events.find(({ kind }) => kind === 'failover');
+  return latest?.takeover && now - latest.at <= RECENT_MS ? latest : undefined;
+}

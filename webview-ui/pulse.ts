@@ -1,9 +1,10 @@
 import type { TimelineEntry } from '../src/domain/timeline/entry';
 import { heading } from './controls';
 import { type Child, el, svg, type VNode } from './elements';
+import { entryIcon } from './entry-icon';
 import type { LagHistory } from './history';
-import { type IconName, icon } from './icons';
-import { clock, localize, number, t } from './l10n';
+import { icon } from './icons';
+import { clock, duration, localize, number, t } from './l10n';
 import { memo, memoEach } from './memo';
 import { nodesOf, type Scene } from './scene';
 import { OWNERS } from './slots/tints';
@@ -34,27 +35,24 @@ interface Layer {
 
 /** Traffic over the last minutes, with one layer per shard and marks for events. */
 export function pulse(scene: Scene): VNode {
-  const { outage, asOf } = scene;
+  const { outage } = scene;
   const span = outage ? OUTAGE_MS : USUAL_MS;
-  const { most, picture } = chart(layersOf(scene, span));
-  const since = outage?.since;
-  const gap = since !== undefined && Math.max(0, 1 - (asOf - since) / span);
+  const { most, peak, picture } = chart(layersOf(scene, span));
   return el(
     'section',
     { key: 'pulse', class: 'pulse', 'aria-labelledby': 'pulse-title' },
-    heading('pulse-title', t('Commands per second'), undefined),
+    heading(
+      'pulse-title',
+      t('Commands per second'),
+      peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', number(peak))),
+    ),
     el(
       'div',
       { key: 'plot', class: 'plot' },
       el('i', { class: 'guide' }),
       picture,
       !outage && el('span', { key: 'max', class: 'max n' }, number(most)),
-      gap !== false &&
-        el(
-          'div',
-          { key: 'gap', class: `gap${gap > 0.7 ? ' late' : ''}`, css: { left: percentOf(gap) } },
-          el('span', {}, scene.snapshot.shape === 'cluster' ? t('not served') : t('no master')),
-        ),
+      ...gaps(scene, span),
       ...pins(scene, span),
     ),
     el(
@@ -68,13 +66,63 @@ export function pulse(scene: Scene): VNode {
 
 const chart = memo((layers: readonly Layer[]) => {
   const stacked = stack(layers);
-  const most = niceMaximum(Math.max(0, ...stacked.flatMap((s) => s.top.filter((n) => !Number.isNaN(n)))));
-  const label = spoken(stacked, most);
+  const totals = stacked.at(-1)?.top.filter((n) => !Number.isNaN(n)) ?? [];
+  const most = niceMaximum(withoutBursts(totals));
+  const peak = Math.round(Math.max(0, ...totals));
+  const label = spoken(stacked, Math.max(most, peak));
   return {
     most,
+    peak,
     picture: el('div', { class: 'clip', role: 'img', 'aria-label': label }, area(stacked, most)),
   };
 });
+
+/** Up to this many commands per second, a topology counts as idle. */
+const IDLE = 10;
+
+/** A burst is more than this many times the usual traffic. */
+const BURST = 4;
+
+/**
+ * The highest value apart from bursts, such as a bulk load, which would flatten everything else for five minutes. What
+ * has lasted for the latest three points is no burst.
+ */
+function withoutBursts(values: readonly number[]): number {
+  const busy = values.filter((n) => n > IDLE).sort((a, b) => a - b);
+  const usual = Math.max(busy[Math.floor(busy.length * 0.75)] ?? IDLE, Math.min(...values.slice(-3)));
+  return busy.findLast((n) => n <= usual * BURST) ?? 0;
+}
+
+/** Hatches the current outage and the earlier ones. */
+function gaps({ outage, outages, asOf, snapshot }: Scene, span: Span): readonly Child[] {
+  const place = (at: number): number => Math.min(Math.max(0, 1 - (asOf - at) / span), 1);
+  const since = outage?.since;
+  const earlier = outages.filter(([from, to]) => place(to) > 0 && from < (since ?? asOf));
+  return [
+    ...earlier.map(([from, to]) => {
+      const says = t('Outage of about {0}, from {1}', duration(to - from), clock(from));
+      const css = { left: percentOf(place(from)), right: percentOf(1 - place(Math.min(to, since ?? to))) };
+      return el('div', {
+        key: `gap ${from}`,
+        class: 'gap',
+        role: 'img',
+        title: says,
+        'aria-label': says,
+        css,
+      });
+    }),
+    since !== undefined &&
+      el(
+        'div',
+        {
+          key: 'gap',
+          class: `gap${place(since) > 0.7 ? ' late' : ''}`,
+          css: { left: percentOf(place(since)) },
+        },
+        el('span', {}, snapshot.shape === 'cluster' ? t('not served') : t('no master')),
+      ),
+  ];
+}
 
 /** The time at which a chart's newest point ends. Charts are drawn again only when it changes. ms */
 function lastPointAt(asOf: number, span: Span = USUAL_MS): number {
@@ -250,41 +298,41 @@ function spoken(layers: readonly Stacked[], most: number): string {
     : t('{0} now, at most {1}', number(Math.round(now)), number(most));
 }
 
-/** The icon for an event that is marked on the chart: only those that affect who serves clients. */
-function pinOf({ kind, severity }: TimelineEntry): IconName | undefined {
-  if (kind === 'failover') return 'arrow-swap';
-  if (kind === 'operation') return severity === 'error' ? 'error' : 'rocket';
-  return kind === 'engine' && severity !== 'info' && severity !== 'good' ? 'error' : undefined;
-}
+/** Only what the user did and what affects who serves clients is marked on the chart. */
+const isPinned = ({ kind, severity }: TimelineEntry): boolean =>
+  kind === 'failover' ||
+  kind === 'operation' ||
+  (kind === 'engine' && severity !== 'info' && severity !== 'good');
 
-/** Minimum distance between marks, as a fraction of the width. Of those that would overlap, the newest is shown. */
+/** Minimum distance between marks, as a fraction of the width. Of those that would overlap, a failover or else the newest is shown. */
 const APART = 0.03;
 
 function pins({ events, asOf, act }: Scene, span: number): readonly VNode[] {
-  let last = Number.POSITIVE_INFINITY;
-  const found: VNode[] = [];
+  const place = ({ at }: TimelineEntry): number => 1 - (asOf - at) / span;
+  const shown: TimelineEntry[] = [];
   for (const entry of events) {
-    const at = 1 - (asOf - entry.at) / span;
-    if (at < 0.01) break;
-    const name = pinOf(entry);
-    if (!name || at > 1 || last - at < APART) continue;
-    last = at;
-    const says = `${clock(entry.at)} · ${localize(entry.what)}`;
-    found.push(
-      el(
-        'button',
-        {
-          key: `pin ${entry.id}`,
-          class: 'pin',
-          type: 'button',
-          title: says,
-          'aria-label': says,
-          css: { left: percentOf(at) },
-          on: { click: () => act.showEntry(entry.id) },
-        },
-        icon(name),
-      ),
-    );
+    if (place(entry) < 0.01) break;
+    if (!isPinned(entry) || place(entry) > 1) continue;
+    const last = shown.at(-1);
+    if (!last || place(last) - place(entry) >= APART) shown.push(entry);
+    else if (entry.kind === 'failover' && last.kind !== 'failover') shown.splice(-1, 1, entry);
   }
-  return found;
+  return shown.map((entry) => {
+    const says = `${clock(entry.at)} · ${localize(entry.what)}`;
+    return el(
+      'button',
+      {
+        key: `pin ${entry.id}`,
+        class: 'pin',
+        type: 'button',
+        // The keyboard reaches the same entries in the activity.
+        tabindex: '-1',
+        title: says,
+        'aria-label': says,
+        css: { left: percentOf(place(entry)) },
+        on: { click: () => act.showEntry(entry.id) },
+      },
+      icon(entryIcon(entry)),
+    );
+  });
 }

@@ -1,5 +1,6 @@
 import type { DrillReport } from '../src/domain/drill/drill-result';
 import type { Finding } from '../src/domain/findings/rule';
+import type { OutagePeriod } from '../src/domain/history/outage-log';
 import { nodeHealth } from '../src/domain/node-health';
 import { healthDuring, type Outage, outageOf } from '../src/domain/outage';
 import type { ProgramsReport } from '../src/domain/programs/program-impact';
@@ -26,6 +27,8 @@ export interface Scene {
   readonly healthOf: (node: NodeSnapshot) => Health;
   /** What clients currently cannot do; undefined if they are not affected. */
   readonly outage: Outage | undefined;
+  /** Those of the last five minutes. */
+  readonly outages: readonly OutagePeriod[];
   readonly engineName: string;
   /** Whether the servers use TLS. */
   readonly tls: boolean;
@@ -70,30 +73,22 @@ export interface PageActions {
 type Shown = Extract<PageState, { kind: 'shown' }>;
 
 export function makeScene(
-  { snapshot, engineName, tls, asOf, trouble, history, events, migration, findings, connected }: Shown,
+  shown: Shown,
   { rail, asTable, drill }: ViewState,
   runningAction: Scene['runningAction'],
   act: PageActions,
 ): Scene {
+  const { snapshot, events, findings } = shown;
   const structure = topologyStructure(snapshot);
   const outage = outageOf(snapshot);
   const health = new Map(snapshot.nodes.map((n) => [n.id, healthDuring(outage, n, snapshot)]));
   const selected = rail.kind === 'node' ? snapshot.nodes.find((n) => n.id === rail.id) : undefined;
   return {
-    snapshot,
+    ...shown,
     structure,
     health: diagnosedHealth(snapshot, findings),
     healthOf: (node) => health.get(node.id) ?? nodeHealth(node, snapshot),
     outage,
-    engineName,
-    tls,
-    asOf,
-    trouble,
-    history,
-    events,
-    migration,
-    findings,
-    connected,
     // If the selected node was removed, the rail shows the activity.
     rail: rail.kind === 'node' && !selected ? ACTIVITY : rail,
     asTable,

@@ -1,4 +1,5 @@
 import type { Finding } from '../src/domain/findings/rule';
+import type { OutagePeriod } from '../src/domain/history/outage-log';
 import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
@@ -22,6 +23,7 @@ export type PageState =
       readonly asOf: number;
       readonly trouble: Text | undefined;
       readonly history: LagHistory;
+      readonly outages: readonly OutagePeriod[];
       readonly events: Events;
       readonly migration: MigrationStatus;
       readonly findings: readonly Finding[];
@@ -54,6 +56,7 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
         migration: {},
         findings: [],
         connected: [],
+        outages: [],
       };
     }
     case 'update': {
@@ -73,6 +76,8 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
       return state.kind === 'shown' ? { ...state, findings: message.findings } : state;
     case 'programs':
       return state.kind === 'shown' ? { ...state, connected: message.programs } : state;
+    case 'outages':
+      return state.kind === 'shown' ? { ...state, outages: message.outages } : state;
     case 'gone':
       return { kind: 'gone', name: state.kind === 'shown' ? state.snapshot.name : '' };
     case 'engine':

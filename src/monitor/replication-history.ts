@@ -1,3 +1,4 @@
+import { certainOutage, OutageLog, type OutagePeriod } from '../domain/history/outage-log';
 import {
   type HistoryData,
   type OffsetMark,
@@ -22,6 +23,9 @@ interface NodeHistory {
 /** After this many intervals without an answer, the curve has a gap. */
 const MISSED = 4;
 
+/** The least time between two checks for an outage, for each node of the topology. */
+const OUTAGE_MS_PER_NODE = 5;
+
 /**
  * The last five minutes of every data node, kept while its topology exists. Points come from the nodes' answers, so
  * there is a gap for any time when no one was viewing the topology.
@@ -31,6 +35,7 @@ export class ReplicationHistory {
   readonly #now: () => number;
   readonly #intervalMs: () => number;
   readonly #topologies = new Map<string, Map<string, NodeHistory>>();
+  readonly #outages = new Map<string, OutageLog>();
   readonly #unsubscribe: () => void;
 
   constructor(store: Store, now: () => number = Date.now, intervalMs: () => number = () => 1000) {
@@ -54,9 +59,14 @@ export class ReplicationHistory {
     return data;
   }
 
+  outages(topologyId: string): readonly OutagePeriod[] {
+    return this.#outages.get(topologyId)?.periods ?? [];
+  }
+
   dispose(): void {
     this.#unsubscribe();
     this.#topologies.clear();
+    this.#outages.clear();
   }
 
   #take(change: StoreChange): void {
@@ -64,8 +74,14 @@ export class ReplicationHistory {
     if (change.kind === 'list') this.#forgetGone();
     const topologies = change.kind === 'list' ? this.#store.topologies : [this.#store.get(change.id)];
     for (const topology of topologies) {
-      const nodes = topology?.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
-      for (const node of nodes ?? []) if (topology) this.#sample(node, topology);
+      if (!topology) continue;
+      const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
+      for (const node of nodes) this.#sample(node, topology);
+      const log = this.#outages.get(topology.id) ?? new OutageLog();
+      // This runs for every answer, and finding an outage takes all nodes into account.
+      if (this.#now() - log.seenAt < topology.nodes.length * OUTAGE_MS_PER_NODE) continue;
+      log.see(certainOutage(topology), this.#now(), MISSED * this.#intervalMs());
+      this.#outages.set(topology.id, log);
     }
   }
 
@@ -98,6 +114,7 @@ export class ReplicationHistory {
   }
 
   #forgetGone(): void {
+    for (const id of this.#outages.keys()) if (!this.#store.get(id)) this.#outages.delete(id);
     for (const [id, nodes] of this.#topologies) {
       const present = new Set(this.#store.get(id)?.nodes.map((n) => n.id));
       for (const node of nodes.keys()) if (!present.has(node)) nodes.delete(node);

@@ -4,7 +4,9 @@ import type { Severity, TimelineEntry, TimelineKind, TimelineStep } from '../../
 import { heading, iconButton } from '../controls';
 import { copyButton, copyState } from '../copy';
 import { type Child, el, screenReaderOnly, type VNode } from '../elements';
-import { type IconName, icon } from '../icons';
+import { entryIcon } from '../entry-icon';
+import { recentTakeover } from '../events';
+import { icon } from '../icons';
 import { localize, number, t } from '../l10n';
 import { memo } from '../memo';
 import { runningMigration } from '../migration/progress';
@@ -27,6 +29,8 @@ const MOST = 100;
 let filter: Filter = 'all';
 let isChoosing = false;
 let unfolded: ReadonlySet<string> = new Set();
+/** The failover that was expanded without a click. That happens once, so that it can be collapsed. */
+let presented: string | undefined;
 
 /** Expands an entry, and resets the filter so that it is visible. */
 export function unfold(id: string): void {
@@ -37,6 +41,11 @@ export function unfold(id: string): void {
 /** The timeline, newest first, below any failovers and migration in progress. */
 export function activity(scene: Scene): readonly VNode[] {
   const { events, asOf, snapshot, act } = scene;
+  const takeover = recentTakeover(events, asOf);
+  if (takeover && takeover.id !== presented) {
+    unfolded = new Set([...unfolded].filter((id) => id !== presented)).add(takeover.id);
+    presented = takeover.id;
+  }
   const courses = failoverCourses(snapshot);
   return [
     ...(courses.length > 0 || scene.migration.progress ? [running(courses, runningMigration(scene))] : []),
@@ -217,15 +226,6 @@ function entryList(
   return el('ol', { key: 'log', class: 'log' }, ...items);
 }
 
-const ICONS: Readonly<Record<TimelineKind, IconName>> = {
-  failover: 'arrow-swap',
-  operation: 'inspect',
-  engine: 'output',
-  sentinel: 'eye',
-  role: 'sync',
-  cluster: 'sync',
-};
-
 const SEVERITIES: Readonly<Record<Severity, string>> = {
   info: '',
   good: '',
@@ -253,14 +253,14 @@ function entryItem(
   toggle: () => void,
   { showDrill, ask }: PageActions,
 ): VNode {
-  const { id, at, kind, severity, what, steps = [], drill, programs, moves } = entry;
+  const { id, at, severity, what, steps = [], drill, programs, moves } = entry;
   const report = drill ?? programs;
   const stepsId = `steps ${id}`.replace(/\s/g, '-');
   const said = [screenReaderOnly(severityWord(severity)), localize(what)];
   return el(
     'li',
     { key: id, class: `entry ${SEVERITIES[severity]}` },
-    icon(severity === 'error' ? 'error' : severity === 'warning' ? 'warning' : ICONS[kind]),
+    icon(entryIcon(entry)),
     steps.length === 0
       ? el('p', { class: 'what' }, ...said)
       : el(

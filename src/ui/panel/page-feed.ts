@@ -1,5 +1,6 @@
 import { deepEqual } from '../../domain/deep-equal';
 import type { Finding } from '../../domain/findings/rule';
+import type { OutagePeriod } from '../../domain/history/outage-log';
 import type { HistoryData } from '../../domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress } from '../../domain/migration/migration-progress';
 import type { ConnectedProgram } from '../../domain/programs/program-log';
@@ -20,11 +21,12 @@ interface PageSource {
   readonly now: number;
   /** The same array until they change. */
   readonly programs?: readonly ConnectedProgram[] | undefined;
+  readonly outages?: readonly OutagePeriod[];
 }
 
 /** Where the data comes from that is recorded over time. */
 export interface Records {
-  readonly history: HistorySource;
+  readonly history: HistorySource & { outages(topologyId: string): readonly OutagePeriod[] };
   readonly timeline: TimelineSource;
   readonly migrations: MigrationSource;
   readonly findings: FindingsSource;
@@ -32,7 +34,7 @@ export interface Records {
 
 /** Empty records, for callers that keep none. */
 export const NO_RECORDS: Records = {
-  history: { read: () => ({}) },
+  history: { read: () => ({}), outages: () => [] },
   timeline: {
     revision: () => 0,
     latest: () => [],
@@ -52,6 +54,7 @@ export class PageFeed {
   readonly #findings: FindingsFeed;
   #sent: PageSnapshot | undefined;
   #programs: readonly ConnectedProgram[] = [];
+  #outages: readonly OutagePeriod[] = [];
   #gone = false;
   #trouble = '';
 
@@ -73,7 +76,7 @@ export class PageFeed {
   }
 
   /** The messages that bring the page up to date; none if it already is. */
-  next({ topology, listed, engine, now, programs = [] }: PageSource): ToPage[] {
+  next({ topology, listed, engine, now, programs = [], outages = [] }: PageSource): ToPage[] {
     const messages: ToPage[] = [];
     if (topology) {
       const present = forPage(topology);
@@ -93,6 +96,8 @@ export class PageFeed {
       // A hydrated page has no programs.
       if (!deepEqual(programs, first ? [] : this.#programs)) messages.push({ kind: 'programs', programs });
       this.#programs = programs;
+      if (!deepEqual(outages, first ? [] : this.#outages)) messages.push({ kind: 'outages', outages });
+      this.#outages = outages;
       this.#sent = present;
       this.#gone = false;
     } else if (listed && !this.#gone) {

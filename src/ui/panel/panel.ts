@@ -146,7 +146,15 @@ export class Panel implements vscode.Disposable {
     const { store, now } = this.#options.monitor;
     const topology = store.get(this.#id);
     const programs = this.#programs.current;
-    return this.#feed.next({ topology, listed: store.listed, engine: store.engine, now: now(), programs });
+    const outages = this.#options.records.history.outages(this.#id);
+    return this.#feed.next({
+      topology,
+      listed: store.listed,
+      engine: store.engine,
+      now: now(),
+      programs,
+      outages,
+    });
   }
 
   #soon(): void {

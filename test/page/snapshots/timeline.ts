@@ -82,3 +82,9 @@ export const many = (count: number): TimelineEntry[] =>
     what: text('{0} started', `node-${i}`),
     nodes: [],
   }));
+
+/** The same failover as versions store it that record who took over. */
+export const takeover: TimelineEntry = {
+  ...failover,
+  takeover: { from: 'sessions/sessions-6379', to: 'sessions/sessions-6380' },
+};

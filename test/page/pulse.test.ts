@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import type { HistoryData } from '../../src/domain/history/replication-history';
+import { text } from '../../src/domain/text';
+import type { TimelineEntry } from '../../src/domain/timeline/entry';
+import { pages } from './open-page';
+import { pulse } from './parts';
+import { NOW } from './snapshots/nodes';
+import { replication } from './snapshots/replication';
+import { failover } from './snapshots/timeline';
+
+const { open } = pages();
+
+function traffic(rate: (secondsAgo: number) => number): HistoryData {
+  const ago = Array.from({ length: 300 }, (_, i) => 299 - i);
+  const series = { at: ago.map((s) => NOW - s * 1000), value: ago.map(rate) };
+  return { 'cache/cache-6379': { opsPerSecond: series, bytesPerSecond: series } };
+}
+
+test('a burst is named but does not set the scale; traffic that stays high does', async () => {
+  const o = await open();
+  await o.show(replication(), {}, { history: traffic((s) => (s > 100 && s < 108 ? 18_000 : 200)) });
+  expect(await pulse(o).locator('.max').textContent()).toBe('500');
+  expect(await pulse(o).locator('h2').textContent()).toContain('peak 18,000');
+  await o.show(replication(), {}, { history: traffic((s) => (s < 12 ? 18_000 : 200)) });
+  expect(await pulse(o).locator('.max').textContent()).toBe('20,000');
+  expect(await pulse(o).locator('h2').textContent()).not.toContain('peak');
+  await o.close();
+});
+
+test('an outage stays hatched at its time after recovery', async () => {
+  const o = await open();
+  await o.show(replication());
+  await o.send({ kind: 'outages', outages: [[NOW - 150_000, NOW - 120_000]] });
+  const gap = pulse(o).getByRole('img', { name: 'Outage of about 30 s' });
+  expect(await gap.evaluate(({ style }) => [style.left, style.right])).toEqual(['50%', '40%']);
+  await o.close();
+});
+
+test('a kill, a failover, a migration and a backup have different pins', async () => {
+  const o = await open();
+  const operations = (['stop', 'slots', 'data'] as const).map(
+    (topic, i): TimelineEntry => ({
+      id: topic,
+      at: NOW - (i + 1) * 20_000,
+      kind: 'operation',
+      severity: 'info',
+      what: text('{0}', topic),
+      nodes: [],
+      topic,
+    }),
+  );
+  await o.show(replication(), {}, { timeline: [failover, ...operations] });
+  const drawn = await pulse(o)
+    .locator('.pin path')
+    .evaluateAll((all) => all.map((path) => path.getAttribute('d')));
+  expect(new Set(drawn).size).toBe(4);
+  await o.close();
+});

@@ -42,7 +42,9 @@ export function bar(scene: Scene): VNode {
   const additions = growthCapabilities(snapshot);
   const others = [...can].filter((word) => !additions.some((addition) => addition === word));
   const first = primary(scene);
-  const facts = [shapeWord(scene), serverVersions(snapshot), tls ? 'TLS' : '', engineName];
+  // An engine without a name is called by its address. That of a local socket tells nothing about the topology.
+  const where = /^(unix|npipe):/.test(engineName) ? '' : engineName;
+  const facts = [shapeWord(scene), serverVersions(snapshot), tls ? 'TLS' : '', where];
   return el(
     'header',
     { key: 'bar', class: 'bar' },

@@ -3,12 +3,13 @@ import type { ToHost } from '../src/protocol';
 import { parseToPage, type ToPage } from '../src/protocol';
 import { adoptStyle } from './adopt-style';
 import { bar } from './bar';
+import { textButton } from './controls';
 import { deck } from './deck';
 import { diagram } from './diagram/diagram';
 import { drillReport } from './drill-report';
 import { type Child, el } from './elements';
 import { onFirstPaint } from './first-paint';
-import { useTranslations } from './l10n';
+import { t, useTranslations } from './l10n';
 import { onMeasured } from './measure';
 import { Calls } from './messages';
 import { closeForm, type FormDraft, openDraft, openForm, reopenForm } from './migration/draft';
@@ -145,11 +146,16 @@ function content(): readonly Child[] {
     el(
       'div',
       { key: 'sheet', class: `sheet${scene.trouble ? ' stale' : ''}` },
+      el(
+        'div',
+        { key: 'skip', class: 'skip' },
+        textButton(t('Skip to Nodes'), () => firstStop()?.focus(), { kind: 'second' }),
+      ),
       bar(scene),
       deck(scene),
       el(
         'div',
-        { key: 'cols', class: 'cols' },
+        { key: 'cols', class: openDraft() ? 'cols planning' : 'cols' },
         el('div', { key: 'stage', class: 'stage' }, pulse(scene), diagram(scene), connectedPrograms(scene)),
         rail(scene),
       ),
@@ -162,21 +168,21 @@ function render(): void {
     const focused = document.activeElement;
     patch(root, content());
     // Elsewhere in the editor, such as in the Command Palette, nobody must lose the focus because of this page.
-    if (focused && focused !== document.body && !focused.isConnected && document.hasFocus()) refocus();
+    if (focused && focused !== document.body && !focused.isConnected && document.hasFocus())
+      firstStop()?.focus({ preventScroll: true });
   } catch (error) {
     patch(root, [broken(error instanceof Error ? error.message : String(error), hydrate)]);
   }
 }
 
 /**
- * Called when the focused element, such as a Stop button, has disappeared. Focuses the selected node, in the diagram or
- * the table, or the report's first button.
+ * The selected node, in the diagram or the table, or the report's first button. It also gets the focus when the focused
+ * element, such as a Stop button, has disappeared.
  */
-function refocus(): void {
-  const next = ['[data-node][tabindex="0"]', 'tr.selected [data-node]', '[data-node]', '.report .btn']
+function firstStop(): HTMLElement | null | undefined {
+  return ['[data-node][tabindex="0"]', 'tr.selected [data-node]', '[data-node]', '.report .btn']
     .map((selector) => root.querySelector<HTMLElement>(selector))
     .find((element) => element);
-  next?.focus({ preventScroll: true });
 }
 
 adoptStyle(root);

@@ -104,7 +104,8 @@ test('everything is reached by Tab, in the order in which it stands, with a visi
     expect(at.seen, `focus on ${at.name}`).toBe(true);
     reached.push(at.name);
   }
-  expect(reached.slice(0, 6)).toEqual([
+  expect(reached.slice(0, 7)).toEqual([
+    'Skip to Nodes',
     'Failure Drill…',
     'Failover…',
     'Move Slots…',
@@ -116,6 +117,19 @@ test('everything is reached by Tab, in the order in which it stands, with a visi
   // One stop for all nodes: arrow keys lead to the others.
   expect(reached.filter((name) => name.startsWith('orders-70'))).toHaveLength(1);
   expect(reached.at(-1)).toBe('Copy as Text');
+  await o.close();
+});
+
+test('the first stop leads to the nodes, and a node has the focus when its menu opens', async () => {
+  const o = await open();
+  await o.show(cluster());
+  const focusedAfter = async (...keys: string[]) => {
+    for (const key of keys) await o.page.keyboard.press(key);
+    return o.page.evaluate(() => document.activeElement?.getAttribute('aria-label'));
+  };
+  expect(await focusedAfter('Tab', 'Enter')).toMatch(/^orders-7000: /);
+  expect(await focusedAfter('Tab', 'Tab')).toBe('More actions on orders-7000');
+  expect(await focusedAfter('Enter')).toMatch(/^orders-7000: /);
   await o.close();
 });
 

@@ -6,6 +6,7 @@ import type { Finding } from '../../src/domain/findings/rule';
 import { text } from '../../src/domain/text';
 import type { PageSnapshot } from '../../src/protocol';
 import type { Opened, Options } from './browse';
+import { cutOffTexts } from './cut-off';
 import { pages } from './open-page';
 import { deck, shape } from './parts';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
@@ -114,8 +115,10 @@ const STATES: Readonly<Record<string, State>> = {
 
 mkdirSync('test-results/page', { recursive: true });
 
-/** Shows a state with all that belongs to it in a page of its own, and takes its picture. */
-async function take(name: string, ending: string, options: Options = {}, translations = {}): Promise<void> {
+const chinese = (): Record<string, string> => JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8'));
+
+/** Shows a state with all that belongs to it in a page of its own. */
+async function show(name: string, options: Options, translations = {}): Promise<Opened> {
   const o = await open(options);
   const { snapshot: make, findings, lookAt } = STATES[name] as State;
   const snapshot = make();
@@ -127,6 +130,12 @@ async function take(name: string, ending: string, options: Options = {}, transla
     findings: findings ?? evaluateNow({ ...snapshot, spec: undefined }, NOW),
   });
   await lookAt?.(o);
+  return o;
+}
+
+/** Takes the picture of a state, and checks that it fits. */
+async function take(name: string, ending: string, options: Options = {}, translations = {}): Promise<void> {
+  const o = await show(name, options, translations);
   // The first failover is unfolded.
   const unfold = o.page.locator('.unfold[aria-expanded=false]');
   if ((await unfold.count()) > 0) await unfold.first().click();
@@ -136,6 +145,7 @@ async function take(name: string, ending: string, options: Options = {}, transla
       .filter((e) => e.getBoundingClientRect().right > window.innerWidth + 1 && !e.closest('.scroller'))
       .map((e) => `${e.tagName}.${e.getAttribute('class')} ${e.textContent?.slice(0, 60)}`),
   );
+  expect.soft(await cutOffTexts(o), name).toEqual([]);
   expect.soft(tooWide, name).toEqual([]);
   const overflow = await o.page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth);
   expect.soft(overflow, name).toBeLessThanOrEqual(0);
@@ -150,7 +160,7 @@ for (const theme of THEMES) {
 }
 
 test('each state is drawn in Chinese', { tags: ['all'], timeout: 300_000 }, async () => {
-  const translations = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8'));
+  const translations = chinese();
   for (const name of Object.keys(STATES)) await take(name, 'zh-cn', { lang: 'zh-cn' }, translations);
 });
 
@@ -160,3 +170,20 @@ for (const width of [290, 500, 1800]) {
     for (const name of Object.keys(STATES)) await take(name, String(width), { width });
   });
 }
+
+test.each(['en', 'zh-cn'])(
+  'no status is cut off at usual widths in %s',
+  { timeout: 120_000 },
+  async (lang) => {
+    for (const name of ['mid-failover', 'cluster-failover', 'half-silent', 'troubled', 'copying', 'moving']) {
+      const o = await show(name, { lang }, lang === 'en' ? {} : chinese());
+      // Half a window, the narrowest page with the rail beside it, and a laptop with the side bar open.
+      for (const width of [490, 780, 1020]) {
+        await o.page.setViewportSize({ width, height: 900 });
+        await o.send({ kind: 'programs', programs: [] });
+        expect.soft(await cutOffTexts(o), `${name} at ${width}`).toEqual([]);
+      }
+      await o.close();
+    }
+  },
+);

@@ -6,7 +6,7 @@ import { inOrder, type Scene } from '../scene';
 import { nodeRow } from './node-row';
 import { shardRows } from './shard';
 
-/** Row height in both columns, px. It is fixed, so the bands between them can be drawn without measuring. */
+/** Usual row height in both columns, px. All rows grow alike, so the bands between them stretch without measuring. */
 const ROW = 78;
 const GAP = 8;
 const WIDTH = 96;
@@ -14,11 +14,14 @@ const WIDTH = 96;
 /** Sentinels on the left, nodes on the right, and a band from each sentinel to the node that it considers master. */
 export function sentinelDiagram(scene: Scene): VNode {
   const { sentinels, shards } = scene.structure;
-  const data = inOrder({ shards, sentinels: [] });
-  const height = Math.max(sentinels.length, data.length) * (ROW + GAP) - GAP;
+  const byRole = inOrder({ shards, sentinels: [] });
+  // Cards keep their places in a failover; the bands move.
+  const data = [...byRole].sort((a, b) => a.index - b.index || a.name.localeCompare(b.name));
+  const rows = Math.max(sentinels.length, data.length);
+  const height = rows * (ROW + GAP) - GAP;
   return el(
     'div',
-    { key: 'watch', class: 'watch' },
+    { key: 'watch', class: 'watch', css: { '--all': `${rows}`, '--data': `${data.length}` } },
     el(
       'ul',
       { key: 'sentinels', class: 'watchmen o0', 'aria-label': t('Sentinels') },
@@ -32,11 +35,12 @@ export function sentinelDiagram(scene: Scene): VNode {
         viewBox: `0 0 ${WIDTH} ${height}`,
         width: WIDTH,
         height,
+        preserveAspectRatio: 'none',
         'aria-hidden': 'true',
       },
       ...bands(sentinels, data, scene),
     ),
-    el('div', { key: 'data', class: 'data o0' }, shardRows(data, scene)),
+    el('div', { key: 'data', class: 'data o0' }, shardRows(byRole, scene, data)),
   );
 }
 

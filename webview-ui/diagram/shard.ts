@@ -1,6 +1,6 @@
 import { isSilent } from '../../src/domain/node-health';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
-import { el, type VNode } from '../elements';
+import { type Child, el, type VNode } from '../elements';
 import type { Scene } from '../scene';
 import { isFollowing, nodeRow } from './node-row';
 
@@ -16,8 +16,9 @@ const idleRate = (sentinels: number): number => 15 + 200 * sentinels;
 /**
  * A master with its replicas, connected by a line that shows the replication traffic. The line is broken if no replica
  * receives any: it also passes replicas that are stopped on its way to others, and those show their own state.
+ * @param rows the same nodes in the order shown
  */
-export function shardRows(nodes: readonly NodeSnapshot[], scene: Scene): VNode {
+export function shardRows(nodes: readonly NodeSnapshot[], scene: Scene, rows = nodes): VNode {
   const [master, ...replicas] = nodes;
   const rate = master && scene.history.of(master.id, 'bytesPerSecond')?.last?.value;
   const isCut =
@@ -26,15 +27,19 @@ export function shardRows(nodes: readonly NodeSnapshot[], scene: Scene): VNode {
   // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
   const still = !rate || !(rate > idleRate(scene.structure.sentinels.length)) || isCut;
   const isOff = scene.health.level === 'off';
+  const at = master ? rows.indexOf(master) : 0;
+  const flow = (direction: 'up' | 'down', from: number, to: number): Child =>
+    from < to &&
+    el('i', {
+      key: direction,
+      class: `flow${direction === 'up' ? ' up' : ''}${still ? ' still' : ''}${isCut && !isOff ? ' cut' : ''}`,
+      css: { '--pace': `${pace(rate ?? 0).toFixed(1)}s`, '--from': `${from}`, '--to': `${to}` },
+    });
   return el(
     'div',
     { key: 'branch', class: 'branch' },
-    replicas.length > 0 &&
-      el('i', {
-        key: 'flow',
-        class: `flow${still ? ' still' : ''}${isCut && !isOff ? ' cut' : ''}`,
-        css: { '--pace': `${pace(rate ?? 0).toFixed(1)}s` },
-      }),
-    el('ul', { key: 'nodes' }, ...nodes.map((node) => nodeRow(node, scene))),
+    flow('up', 0, at),
+    flow('down', at, rows.length - 1),
+    el('ul', { key: 'nodes' }, ...rows.map((node) => nodeRow(node, scene))),
   );
 }

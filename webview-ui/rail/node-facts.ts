@@ -109,13 +109,10 @@ function replication(node: NodeSnapshot, { replication: r }: Data, scene: Scene)
   return [
     { what: t('Link'), value: r.link === 'up' ? t('up') : t('down'), detail: heard },
     resumes(node, scene),
-    {
-      ...offset,
-      detail:
-        lag === undefined || !seen
-          ? t('lag unknown: its master does not report it')
-          : t('{0} behind, acknowledged {1} s ago', formatBytes(lag), seen.lagSeconds),
-    },
+    offset,
+    lag === undefined || !seen
+      ? { what: t('Lag'), value: t('not reported by its master') }
+      : { what: t('Lag'), value: formatBytes(lag), detail: t('(acknowledged {0} s ago)', seen.lagSeconds) },
     history,
   ];
 }

@@ -33,10 +33,14 @@ export function rail(scene: Scene): VNode {
 /** An action started here that is still running or has failed, in a live region for screen readers. */
 export function runningNote(running: RunningAction | undefined): VNode {
   const label = running && actionLabel(running.action).replace('…', '');
+  // Such an action begins with a question, and shows its own progress once that is answered.
+  const asksFirst = running && actionLabel(running.action).endsWith('…');
   return el(
     'div',
     { key: 'running', class: 'running', role: 'status' },
-    running?.kind === 'running' && el('p', { key: 'doing' }, t('{0}: in progress', label ?? '')),
+    running?.kind === 'running' &&
+      !asksFirst &&
+      el('p', { key: 'doing' }, t('{0}: in progress', label ?? '')),
     running?.kind === 'failed' &&
       el(
         'p',

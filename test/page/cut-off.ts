@@ -1,0 +1,27 @@
+import type { Opened } from './browse';
+
+/** Where the page says how the topology or a node is. */
+const STATUS =
+  '.says, .told, .deck .aside, .node .more, .node:is(:not(.ok), .heir) .right, .node .name, .happened span';
+
+/** The status texts of which a part is hidden. The prefix that all names share may be shortened. */
+export const cutOffTexts = ({ page }: Opened): Promise<string[]> =>
+  page.locator(STATUS).evaluateAll((parts) => {
+    const isCut = (words: Node): boolean => {
+      const range = document.createRange();
+      range.selectNodeContents(words);
+      const { width, right, bottom } = range.getBoundingClientRect();
+      for (let box = words.parentElement; box && width > 0; box = box.parentElement) {
+        const { overflow, contain } = getComputedStyle(box);
+        const edge = box.getBoundingClientRect();
+        const clips = overflow === 'hidden' || contain === 'content';
+        if (clips && (right > edge.right + 1 || bottom > edge.bottom + 2)) return true;
+      }
+      return false;
+    };
+    return parts
+      .flatMap((part) => [part, ...part.querySelectorAll(':not(.pre, .unseen)')])
+      .flatMap(({ childNodes }) => [...childNodes])
+      .filter((node) => node instanceof Text && isCut(node))
+      .map((node) => node.textContent ?? '');
+  });

@@ -53,6 +53,9 @@ const TOPOLOGY_ACTIONS = [
   'addReplica',
   'addSentinel',
   'addSentinels',
+  'doExerciseStep',
+  'endExercise',
+  'saveTopologyReport',
 ] as const;
 
 export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
@@ -195,6 +198,7 @@ export interface PageUpdate {
   readonly order: readonly string[];
   /** Nodes whose addition is not finished; omitted if there are none. */
   readonly joining?: TopologySnapshot['joining'];
+  readonly exercise?: TopologySnapshot['exercise'];
 }
 
 /** Messages from the extension to the page. */

@@ -58,6 +58,12 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('Remove…');
     case 'copyConnectionCode':
       return t('Connect…');
+    case 'doExerciseStep':
+      return t('Do It for Me');
+    case 'endExercise':
+      return t('End Exercise');
+    case 'saveTopologyReport':
+      return t('Save Report…');
     case 'copyReport':
       return t('Copy as Markdown');
     case 'saveReport':

@@ -5,6 +5,7 @@ import {
   isStopped,
   topologyCapabilities,
 } from '../src/domain/capabilities';
+import { isBeingWired } from '../src/domain/exercise/progress';
 import { repairableFindings } from '../src/domain/findings/rule';
 import type { TopologyAction } from '../src/protocol';
 import { actionLabel } from './action-labels';
@@ -41,6 +42,8 @@ export function bar(scene: Scene): VNode {
   };
   const additions = growthCapabilities(snapshot);
   const others = [...can].filter((word) => !additions.some((addition) => addition === word));
+  // In an exercise, these actions wait until the learner has connected the nodes.
+  const isWired = !isBeingWired(snapshot);
   const first = primary(scene);
   // An engine without a name is called by its address. That of a local socket tells nothing about the topology.
   const where = /^(unix|npipe):/.test(engineName) ? '' : engineName;
@@ -59,15 +62,17 @@ export function bar(scene: Scene): VNode {
       { class: 'acts', role: 'toolbar', 'aria-label': t('Actions on {0}', snapshot.name) },
       first,
       first && el('i', { key: 'sep', class: 'sep' }),
-      can.has('switchable') && quiet('failover', 'arrow-swap'),
-      can.has('movable') &&
+      isWired && can.has('switchable') && quiet('failover', 'arrow-swap'),
+      isWired &&
+        can.has('movable') &&
         textButton(t('Move Slots…'), reshard, {
           key: 'reshard',
           icon: 'move',
           kind: 'quiet',
           disabled: isAway,
         }),
-      additions.length > 0 &&
+      isWired &&
+        additions.length > 0 &&
         textButton(t('Add'), openMenu, {
           key: 'add',
           icon: 'add',
@@ -75,7 +80,7 @@ export function bar(scene: Scene): VNode {
           menu: menu(additions),
           disabled: isAway,
         }),
-      can.has('verifiable') && quiet('copyConnectionCode', 'plug'),
+      isWired && can.has('verifiable') && quiet('copyConnectionCode', 'plug'),
       iconButton('ellipsis', t('More actions'), openMenu, { key: 'menu', menu: menu(others) }),
     ),
   );

@@ -1,4 +1,5 @@
 import { type Child, el, type VNode } from './elements';
+import type { IconName } from './icons';
 
 /** The topology's overall state. `outage`: clients are affected, the only reason for a red deck. */
 export type Tone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
@@ -6,6 +7,8 @@ export type Tone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
 /** What the deck says. */
 export interface Deck {
   readonly tone: Tone;
+  /** Replaces the icon of the tone. */
+  readonly sign?: IconName;
   readonly says: string;
   /** The full text if `says` is shortened. */
   readonly title?: string;

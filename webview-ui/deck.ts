@@ -12,6 +12,7 @@ import { iconButton, textButton } from './controls';
 import { cell, type Deck, type Tone, told } from './deck-parts';
 import { type Child, el, type VNode } from './elements';
 import { recentTakeover } from './events';
+import { exerciseSentence } from './exercise-deck';
 import { type IconName, icon } from './icons';
 import { clock, duration, localize, number, t } from './l10n';
 import { migrationDeck } from './migration/progress';
@@ -30,11 +31,11 @@ const SIGNS: Readonly<Record<Tone, IconName>> = {
 
 /** The current state: one sentence and one row of figures. It only grows if its words need more lines. */
 export function deck(scene: Scene): VNode {
-  const { tone, says, title = says, aside = [], cells } = content(scene);
+  const { tone, sign = SIGNS[tone], says, title = says, aside = [], cells } = content(scene);
   return el(
     'section',
     { key: 'deck', class: `deck ${tone}`, 'aria-label': t('State') },
-    icon(SIGNS[tone], 'sign'),
+    icon(sign, 'sign'),
     el('p', { key: 'says', class: 'says', role: 'status', title }, says),
     el('div', { key: 'aside', class: 'aside' }, ...aside),
     cells,
@@ -101,7 +102,13 @@ function content(scene: Scene): Deck {
         [t('What to do'), t('Start all nodes')],
       ),
     };
-  return { ...state, aside: [findingsButton(scene), live(scene)], cells: figures(scene) };
+  const step = exerciseSentence(scene);
+  return {
+    ...state,
+    ...(step && { says: step, sign: 'lightbulb' }),
+    aside: [findingsButton(scene), live(scene)],
+    cells: figures(scene),
+  };
 }
 
 /**

@@ -1,4 +1,5 @@
 import './page.css';
+import { isBeingWired } from '../src/domain/exercise/progress';
 import type { ToHost } from '../src/protocol';
 import { parseToPage, type ToPage } from '../src/protocol';
 import { adoptStyle } from './adopt-style';
@@ -156,7 +157,13 @@ function content(): readonly Child[] {
       el(
         'div',
         { key: 'cols', class: openDraft() ? 'cols planning' : 'cols' },
-        el('div', { key: 'stage', class: 'stage' }, pulse(scene), diagram(scene), connectedPrograms(scene)),
+        el(
+          'div',
+          { key: 'stage', class: 'stage' },
+          !isBeingWired(scene.snapshot) && pulse(scene),
+          diagram(scene),
+          connectedPrograms(scene),
+        ),
         rail(scene),
       ),
     ),

@@ -107,6 +107,7 @@ function merge(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot
     revision: update.revision,
     nodes: complete,
     joining: update.joining ?? [],
+    exercise: update.exercise,
   };
 }
 

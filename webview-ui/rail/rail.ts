@@ -8,6 +8,7 @@ import { form } from '../migration/form';
 import type { Scene } from '../scene';
 import type { RunningAction } from '../work';
 import { activity } from './activity';
+import { exerciseRail } from './exercise';
 import { findingsRail } from './findings';
 import { nodeRail } from './node';
 
@@ -21,7 +22,7 @@ export function rail(scene: Scene): VNode {
       ? nodeRail(selected, scene)
       : scene.rail.kind === 'findings'
         ? findingsRail(scene)
-        : activity(scene);
+        : [...exerciseRail(scene), ...activity(scene)];
   return el(
     'aside',
     { key: 'rail', class: 'rail', 'aria-label': t('Details') },

@@ -100,7 +100,8 @@ function drawUnusual(sheet: Sheet, run: SlotRun): void {
   pen.fillStyle = colors.background;
   pen.fillRect(from, 0, w, HEIGHT);
   if (isMoving) fill(sheet, run, from, w);
-  pen.strokeStyle = isMoving ? colors.text : run.state === 'unserved' ? colors.error : colors.warning;
+  pen.strokeStyle =
+    run.state === 'unserved' ? colors.error : run.state === 'disputed' ? colors.warning : colors.text;
   pen.globalAlpha = 0.45;
   pen.beginPath();
   for (let at = from - HEIGHT; at < from + w; at += 6) {

@@ -1,3 +1,4 @@
+import { isBeingWired } from '../../src/domain/exercise/progress';
 import { slotOwners } from '../../src/domain/slots/slot-owners';
 import type { SlotRange } from '../../src/domain/slots/slot-ranges';
 import { SLOT_COUNT } from '../../src/domain/slots/slot-ranges';
@@ -5,7 +6,8 @@ import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/domain/
 import { leaderOf, slotsElsewhere } from '../../src/domain/topology';
 import type { Scene } from '../scene';
 
-export type StretchState = 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
+/** `unassigned`: not served, but no error, because assigning them is a step of an exercise. */
+export type StretchState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
 
 /** Consecutive slots with the same owner and state. */
 export interface SlotRun {
@@ -27,11 +29,13 @@ interface Move {
 let last: { readonly said: readonly unknown[]; readonly stretches: readonly SlotRun[] } | undefined;
 
 /** Divides the 16,384 slots into runs. Only computed again if what a node reports about slots has changed. */
-export function stretches({ snapshot, structure }: Scene): readonly SlotRun[] {
+export function stretches({ snapshot, structure, health }: Scene): readonly SlotRun[] {
+  const ownerless = isBeingWired(snapshot) && health.level === 'pending' ? 'unassigned' : 'unserved';
   // An unchanged view of the cluster stays the same object (state.ts), so comparing identities is enough.
   const said = snapshot.nodes.flatMap(({ id, name, answer }) =>
     answer.kind === 'data' ? [id, name, answer.replication.role, answer.cluster] : [id],
   );
+  said.push(ownerless);
   const before = last?.said;
   if (last && before?.length === said.length && said.every((part, i) => part === before[i])) {
     return last.stretches;
@@ -41,12 +45,17 @@ export function stretches({ snapshot, structure }: Scene): readonly SlotRun[] {
     stretches: find(
       snapshot,
       structure.shards.map((s) => leaderOf(s, snapshot)),
+      ownerless,
     ),
   };
   return last.stretches;
 }
 
-function find(snapshot: TopologySnapshot, masters: readonly (NodeSnapshot | undefined)[]): SlotRun[] {
+function find(
+  snapshot: TopologySnapshot,
+  masters: readonly (NodeSnapshot | undefined)[],
+  ownerless: StretchState,
+): SlotRun[] {
   const { owner: answering, disputed } = slotOwners(snapshot);
   const owner = [...answering];
   for (const node of snapshot.nodes) {
@@ -66,7 +75,7 @@ function find(snapshot: TopologySnapshot, masters: readonly (NodeSnapshot | unde
     if (same) continue;
     const tint = owner[first] === undefined ? -1 : masters.findIndex((m) => m?.id === owner[first]);
     const move = moves.get(first);
-    const state = owner[first] === undefined ? 'unserved' : contested[first] ? 'disputed' : 'served';
+    const state = owner[first] === undefined ? ownerless : contested[first] ? 'disputed' : 'served';
     found.push({
       range: [first, slot - 1],
       owner: masters[tint],

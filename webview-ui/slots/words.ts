@@ -11,6 +11,7 @@ export function stretchWord({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>):
       return t('migrating to {0}', to);
     case 'importing':
       return t('being imported by {0}', to);
+    case 'unassigned':
     case 'unserved':
       return t('not served');
     case 'disputed':
@@ -25,6 +26,7 @@ export function stretchLevel({ state }: Pick<SlotRun, 'state'>): Level {
 
 /** The text on the ribbon itself. Symbols mark unusual states, so that they do not depend on color alone. */
 export function stretchLabel({ state, owner, to }: SlotRun): string {
+  if (state === 'unassigned') return t('unassigned');
   if (state === 'unserved') return `✖ ${t('not served')}`;
   if (state === 'disputed') return `▲ ${t('disputed')}`;
   if (state === 'served') return owner?.name ?? '';

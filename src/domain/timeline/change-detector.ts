@@ -1,3 +1,4 @@
+import { isBeingWired } from '../exercise/progress';
 import { type SlotRange, slotsWithout, uniteSlots } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { describeRoles } from '../spec-summary';
@@ -117,6 +118,9 @@ export class ChangeDetector {
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#clusterNotes(change) : []),
       ];
+      // While a learner connects the nodes, changing roles and a cluster that is down are no failures.
+      if (isBeingWired(snapshot))
+        return events.map(({ part: _, ...event }) => ({ ...event, severity: 'info' }));
       return events.map((event) => ({ ...event, happening: 'settling' }));
     }
     // The engine reports both a container that stops and one that is disconnected from its network.

@@ -147,10 +147,11 @@ export function forPage({
   state,
   nodes,
   joining,
+  exercise,
   revision,
 }: TopologySnapshot): PageSnapshot {
   const all = { id, name, origin, shape, engine, state, nodes, revision };
-  return joining ? { ...all, joining } : all;
+  return { ...all, ...(joining && { joining }), ...(exercise && { exercise }) };
 }
 
 /**
@@ -166,11 +167,12 @@ export function diff(before: PageSnapshot, after: PageSnapshot): PageUpdate | un
     before.name === after.name &&
     before.shape === after.shape &&
     before.state === after.state &&
-    deepEqual(before.joining, after.joining);
+    deepEqual(before.joining, after.joining) &&
+    deepEqual(before.exercise, after.exercise);
   if (nodes.length === 0 && sameOrder && sameFrame) return undefined;
-  const { revision, name, shape, state, joining } = after;
+  const { revision, name, shape, state, joining, exercise } = after;
   const update = { revision, name, shape, state, nodes, order };
-  return joining ? { ...update, joining } : update;
+  return { ...update, ...(joining && { joining }), ...(exercise && { exercise }) };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */

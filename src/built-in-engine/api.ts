@@ -180,7 +180,7 @@ function execRoutes({ containers, execs }: Parts): Route[] {
   ];
 }
 
-function otherRoutes({ images, volumes, networks, containers }: Parts): Route[] {
+function otherRoutes({ events, images, volumes, networks, containers }: Parts): Route[] {
   const inspectNetwork = (network: Network) => ({
     ...{ Id: network.id, Name: network.name, Driver: network.driver, Scope: 'local', Labels: network.labels },
     Created: new Date(network.createdAt).toISOString(),
@@ -275,7 +275,9 @@ function otherRoutes({ images, volumes, networks, containers }: Parts): Route[] 
     }),
     route('POST', '/volumes/create', 201, async ({ body }) => {
       const { Name, Labels } = await readJson<{ Name: string; Labels?: Record<string, string> }>(body);
-      return inspectVolume(volumes.create(Name, Labels ?? {}));
+      const volume = volumes.create(Name, Labels ?? {});
+      events.emit('volume', 'create', Name, { driver: 'local' });
+      return inspectVolume(volume);
     }),
     route('GET', '/volumes/([^/]+)', 200, ({ parameters: [name = ''] }) => inspectVolume(volumes.find(name))),
     route('DELETE', '/volumes/([^/]+)', 204, ({ parameters: [name = ''] }) => {

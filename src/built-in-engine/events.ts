@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 
 export interface Message {
-  readonly Type: 'container' | 'network';
+  readonly Type: 'container' | 'network' | 'volume';
   readonly Action: string;
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
   readonly scope: 'local';

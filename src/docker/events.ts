@@ -1,14 +1,15 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../domain/text';
+import { APPLIED_VOLUME } from './applied-records';
 import { type Engine, request, TimedOut, within } from './engine';
 import { engineFailure } from './engine-errors';
-import { LABEL } from './labels';
+import { isRecord, LABEL } from './labels';
 import { readNdjson } from './ndjson';
 
 interface EventHandlers {
   onEvent(event: EngineEvent): void;
-  /** Called after each (re)connect. Earlier events are not reported, so list everything now. */
+  /** Called after each (re)connect, and after other changes that `onEvent` does not report. List everything now. */
   onConnected(): void;
   /** The connection broke or could not be established. It is retried automatically. */
   onTrouble(error: unknown): void;
@@ -115,7 +116,7 @@ class EventWatch {
 
   private async listen(onConnected: () => void): Promise<never> {
     const what = text('The Docker engine "{0}" stopped sending events', this.engine.name);
-    const filters = { type: ['container', 'network'] as Array<'container' | 'network'>, event: [...ACTIONS] };
+    const filters = { type: [...TYPES], event: [...ACTIONS] };
     const asked = { filters, ...(this.since === undefined ? {} : { since: this.since }) };
     const answer = await request(
       this.engine,
@@ -153,6 +154,7 @@ class EventWatch {
   }
 
   private take(line: unknown): void {
+    if (isNewSpec(line)) this.handlers.onConnected();
     const read = readEngineEvent(line);
     if (!read) return;
     // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
@@ -180,6 +182,15 @@ export interface EngineEvent {
   /** ms since 1970. If the engine is on another machine, it may be off by a second or two. */
   readonly at: number;
 }
+
+/** Whether a message says that a topology's spec was changed, which need not touch any container. */
+function isNewSpec(line: unknown): boolean {
+  if (!isRecord(line) || line.Type !== 'volume' || line.Action !== 'create') return false;
+  // Docker has the volume's name in the actor's id, Podman in its attributes.
+  return JSON.stringify(line.Actor ?? '').includes(APPLIED_VOLUME);
+}
+
+const TYPES = ['container', 'network', 'volume'] as const;
 
 /** The events to subscribe to. Excludes the execs of health checks, which make up most events. */
 const ACTIONS = [

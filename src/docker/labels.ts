@@ -55,6 +55,10 @@ export const LABEL = {
   /** On the volumes that keep a topology's activity: its id, and the compressed entries. */
   activity: `${PREFIX}activity`,
   activityEntries: `${PREFIX}activity-entries`,
+  /** On the volume that keeps the spec of a changed topology (applied-records.ts), as JSON. */
+  applied: `${PREFIX}applied`,
+  /** On the volume that records the progress of an exercise (monitor/exercise-volumes.ts). */
+  exercise: `${PREFIX}exercise`,
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */
   drill: `${PREFIX}drill`,
   /**
@@ -213,7 +217,7 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
 const isWord = (value: string | undefined): value is string =>
   value !== undefined && /^[a-z0-9][a-z0-9-]*$/i.test(value);
 
-const isShape = (value: unknown): value is Shape => SHAPES.includes(value);
+export const isShape = (value: unknown): value is Shape => SHAPES.includes(value);
 
 function isRole(value: string | undefined): value is IntendedRole {
   return value !== undefined && ROLES.includes(value);
@@ -329,7 +333,7 @@ function parsed(json: string | undefined): (Record<string, unknown> & { id: stri
   }
 }
 
-const isRecord = (value: unknown): value is Record<string, unknown> =>
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
 
 const isNumber = (value: unknown): value is number => Number.isFinite(value);

@@ -76,6 +76,11 @@ export function listActivityVolumes(engine: Engine, topology?: string): Promise<
   return list(engine, topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`);
 }
 
+/** The volumes that keep the specs of changed topologies. @throws Failure */
+export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
+  return list(engine, LABEL.applied);
+}
+
 function list(engine: Engine, label: string, signal?: AbortSignal): Promise<VolumeRow[]> {
   const what = text('The volumes of "{0}" could not be listed', engine.name);
   const ask = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {

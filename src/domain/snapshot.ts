@@ -1,3 +1,4 @@
+import type { UnfinishedChange } from './apply/applied-record';
 import type { NodeEvidence } from './evidence';
 import type { Failure } from './failure';
 import type { SlotRange } from './slots/slot-ranges';
@@ -236,6 +237,13 @@ export interface JoiningNode extends Omit<NodeSnapshot, 'answer'> {
  */
 export type TopologyState = 'complete' | 'incomplete' | 'partial' | 'creating';
 
+/** How far a learner has got with the exercise about a shape. */
+export interface ExerciseProgress {
+  readonly shape: Shape;
+  /** How many steps are done. */
+  readonly done: number;
+}
+
 export interface TopologySnapshot {
   readonly id: string;
   readonly name: string;
@@ -246,6 +254,10 @@ export interface TopologySnapshot {
   /** Identifies the topology file it was created from; undefined if there was none, or if version 1.0.0 created it. */
   readonly file?: string | undefined;
   readonly spec: Spec | undefined;
+  /** Set while a change of its spec is being applied, and after that was interrupted. */
+  readonly unfinishedChange?: UnfinishedChange | undefined;
+  /** Set if its nodes were created for an exercise that has not been ended. */
+  readonly exercise?: ExerciseProgress | undefined;
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

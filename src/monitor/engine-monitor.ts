@@ -97,7 +97,7 @@ export class EngineMonitor {
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
       onEvent: (event) => this.#onEvent(event),
-      onEvents: () => this.#listing.soon(),
+      onEvents: () => this.#listing.catchUp(),
     });
   }
 

@@ -1,3 +1,4 @@
+import { readAppliedRecords } from '../docker/applied-records';
 import type { ContainerRow } from '../docker/container-row';
 import { listAllContainers, listTopologyContainers } from '../docker/containers';
 import { isCreatorGone } from '../docker/creator';
@@ -8,6 +9,7 @@ import { LABEL, readTopologyLabels, type TopologyLabels } from '../docker/labels
 import { listTopologyNetworks } from '../docker/networks';
 import { markStranded } from '../docker/shared-network';
 import { listBackups, listTopologyVolumes } from '../docker/volumes';
+import type { AppliedRecord } from '../domain/apply/applied-record';
 import { COMPLETE_MARK, DATA_DIR } from '../domain/create/plan-topology';
 import { type InterruptedDrill, readDrillRecord } from '../domain/drill/interrupted-drill';
 import { errorMessage } from '../domain/failure';
@@ -15,6 +17,7 @@ import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { ContainerExits } from './container-exits';
 import type { Discovery } from './discovery/discovery';
+import { readExercises } from './exercise-volumes';
 import type { Store } from './store';
 import { type LabeledNode, markHolders, topologiesOf } from './topologies-from-labels';
 
@@ -71,6 +74,8 @@ export class Listing {
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
   #remains: readonly TopologyLabels[] = [];
+  /** Undefined if the next listing has to read them. */
+  #applied: Promise<ReadonlyMap<string, AppliedRecord>> | undefined;
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
   readonly #bareSince = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
@@ -95,6 +100,7 @@ export class Listing {
     this.#unmarked.clear();
     this.#exits.clear();
     this.#remains = [];
+    this.#applied = undefined;
     this.#options.discovery.use(engine);
   }
 
@@ -122,6 +128,12 @@ export class Listing {
   /** Handles an engine event: its effects are listed soon. */
   hear(event: EngineEvent): void {
     this.#exits.hear(event, Date.now());
+    this.soon();
+  }
+
+  /** Lists the containers and the changed specs soon. */
+  catchUp(): void {
+    this.#applied = undefined;
     this.soon();
   }
 
@@ -157,6 +169,7 @@ export class Listing {
       this.#options.store.setSaved(backups, unfinished.length > 0);
     }
     this.#curious ||= mayAsk;
+    this.#applied = undefined;
     this.#unmarked.clear();
     await this.containers();
     if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
@@ -191,8 +204,14 @@ export class Listing {
     const { store, now, onListed, discovery, isLookedAt } = this.#options;
     const askedAt = Date.now();
     const list = discovery.enabled ? listAllContainers : listTopologyContainers;
-    const listed = await markStranded(engine, await list(engine), this.#making);
+    this.#applied ??= readAppliedRecords(engine).catch((error: unknown) => {
+      this.#applied = undefined;
+      throw error;
+    });
+    const [containers, applied] = await Promise.all([list(engine), this.#applied]);
+    const listed = await markStranded(engine, containers, this.#making);
     await this.#readMarks(engine, listed);
+    await readExercises(engine, store, listed);
     const bare = await this.#bareRemains(engine, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
@@ -211,6 +230,7 @@ export class Listing {
       unseenMachines: engine.absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
       remains: bare,
+      applied,
     });
     store.setTopologies(
       [...topologies, ...discovery.topologies(rows, topologies, previous)],

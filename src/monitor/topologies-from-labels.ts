@@ -1,5 +1,6 @@
 import type { ContainerRow } from '../docker/container-row';
 import type { NodeLabels, TopologyLabels } from '../docker/labels';
+import { type AppliedRecord, recordedSpec } from '../domain/apply/applied-record';
 import { specNow } from '../domain/scaling/sizes';
 import type { ContainerFacts, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { nodeCount, type Shape, type Spec } from '../domain/spec';
@@ -27,6 +28,8 @@ interface ListingContext {
   readonly now: number;
   /** Topologies that still have networks or volumes. Without containers, that is all that is left of them. */
   readonly remains: readonly TopologyLabels[];
+  /** The specs of topologies that were changed since their creation, by id. */
+  readonly applied?: ReadonlyMap<string, AppliedRecord>;
 }
 
 /**
@@ -83,6 +86,8 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
           ? 'incomplete'
           : 'partial';
   const isMissingSome = state === 'complete' && members.length < createdCount(members);
+  const record = context.applied?.get(id);
+  const names = members.map(({ labels }) => labels.node);
   return {
     id,
     name: first?.labels.name ?? joining[0]?.labels.name ?? id,
@@ -90,7 +95,8 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
     shape: shape ?? 'replication',
     engine: context.engine,
     file: family.find(({ labels }) => labels.file)?.labels.file,
-    spec,
+    spec: spec && record ? recordedSpec(spec, names, record) : spec,
+    ...(record?.unfinished && { unfinishedChange: record.unfinished }),
     state,
     nodes: members.map((row) => nodeOf(id, row, previous, context.now)),
     ...(isMissingSome && context.unseenMachines.length > 0 && { unseenMachines: context.unseenMachines }),
@@ -188,8 +194,8 @@ export function whatItIs(
   members: readonly LabeledNode[],
   complete: boolean,
 ): { shape: Shape | undefined; spec: Spec | undefined } {
-  const eldest = [...members].sort((a, b) => a.createdAt - b.createdAt);
-  // Members created together may have the same creation time, but their labels are identical.
+  // Not by creation time, which changes when a container is replaced.
+  const eldest = [...members].sort((a, b) => a.labels.index - b.labels.index);
   const latest = eldest.filter((m) => m.labels.addition !== undefined).at(-1) ?? eldest[0];
   const written = latest?.labels.spec ?? members.find((m) => m.labels.spec)?.labels.spec;
   const roles = members.map((m) => m.labels.role);

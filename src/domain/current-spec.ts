@@ -17,14 +17,15 @@ export function specToRepeat(snapshot: TopologySnapshot): Spec {
     ...defaultSpec(snapshot.shape, snapshot.name, image),
     ...(snapshot.spec ? commonOf(snapshot.spec) : usesTls(snapshot) ? { tls: true as const } : {}),
   };
-  const replicas = Math.max(...shards.map((shard) => shard.replicas.length), 0);
+  // A master that does not respond is listed among the replicas of its shard.
+  const replicas = Math.max(...shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1)), 0);
   switch (made.shape) {
     case 'replication':
       return { ...made, replicas };
     case 'cluster':
       return {
         ...made,
-        masters: shards.filter((s) => s.master).length,
+        masters: shards.length,
         replicasPerMaster: replicas,
         ...clientsNow(snapshot, made),
       };

@@ -3,6 +3,7 @@ import { fieldsOf } from '../../domain/parse/sentinel';
 import { keepsOwnValue } from '../../domain/server-settings';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { indexesOf } from '../backup/module-data';
 import { monitorCommands } from '../create/configure-sentinels';
 import type { NodeHandle } from '../node-handle';
 import { savedMonitorOptions } from '../sentinel-settings';
@@ -38,7 +39,22 @@ export async function copySettings(
   const [needed, loaded] = await Promise.all([modulesOf(model), modulesOf(added)]);
   for (const name of needed)
     if (!loaded.includes(name)) remarks.push(differs(added, model, `loadmodule ${name}`));
-  return remarks;
+  return added.role === 'master' ? [...remarks, ...(await missingIndexes(model, added))] : remarks;
+}
+
+/** A replica gets the search indexes with its master's data, but they do not move with slots. */
+async function missingIndexes(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
+  const [needed, present] = await Promise.all([indexesOf(model), indexesOf(added)]);
+  const missing = needed.filter((name) => !present.includes(name));
+  if (missing.length === 0) return [];
+  return [
+    text(
+      '{0} started without the search indexes of {1} ({2}). If FT._LIST does not show them there, create them with FT.CREATE, or searches will miss its keys.',
+      added.name,
+      model.name,
+      missing.join(', '),
+    ),
+  ];
 }
 
 async function save({ role, connection }: NodeHandle): Promise<void> {

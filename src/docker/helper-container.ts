@@ -119,6 +119,10 @@ interface HeldOptions {
   readonly image: string;
   /** Run by the image's `sh`. It must exit when its standard input closes. */
   readonly script: string;
+  /** Root by default; empty for the image's user. */
+  readonly user?: string;
+  /** Lets {@link removeUnstarted} find the container. */
+  readonly purpose?: string;
   readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
   /** With labels, the container remains if it exits without being released. That shows that its owner is gone. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -180,6 +184,13 @@ export async function removeNeverStarted(engine: Engine, volume: string): Promis
   );
   for (const { Id, State, Mounts } of made)
     if (State === 'created' && Mounts.some(({ Name }) => Name === volume)) await removeContainer(engine, Id);
+}
+
+/** Like {@link removeNeverStarted}, for the helper containers with a purpose. @throws Failure */
+export async function removeUnstarted(engine: Engine, purpose: string): Promise<void> {
+  for (const { facts, rawLabels } of await listHelperContainers(engine, LABEL.held))
+    if (facts.state === 'created' && rawLabels[LABEL.held]?.startsWith(purpose))
+      await removeContainer(engine, facts.id);
 }
 
 /** The helper containers that have a label and whose owners are gone, with the label's value. @throws Failure */
@@ -282,14 +293,14 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
   return { id, ...output, release, abandon: () => connection.destroy() };
 }
 
-function describe({ image, script, volume, labels }: HeldOptions) {
+function describe({ image, script, volume, labels, user, purpose = '' }: HeldOptions) {
   return {
     Image: image,
     Entrypoint: ['sh', '-c', script],
     Cmd: [],
     // Root can read and write the files of any user that the servers ran as.
-    User: '0',
-    Labels: { [LABEL.held]: randomUUID(), ...labels },
+    User: user ?? '0',
+    Labels: { [LABEL.held]: purpose + randomUUID(), ...labels },
     OpenStdin: true,
     StdinOnce: true,
     AttachStdin: true,

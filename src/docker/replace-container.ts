@@ -1,6 +1,7 @@
 import type Dockerode from 'dockerode';
 import { type BundledModules, cleaningEntryPoint } from '../domain/bundled-modules';
 import { errorMessage, Failure, throwIfCancelled } from '../domain/failure';
+import { LockLost } from '../domain/operation-context';
 import { text } from '../domain/text';
 import { userAction } from '../domain/user-actions';
 import { nameBefore, setAsideName } from './container-row';
@@ -14,7 +15,7 @@ import {
   stopContainer,
 } from './containers';
 import { type Engine, request } from './engine';
-import { writeTopologyLabels } from './labels';
+import { hasOurLabels, writeTopologyLabels } from './labels';
 import { startServer } from './start-server';
 import { createVolume, hasVolume, removeVolume } from './volumes';
 
@@ -40,6 +41,7 @@ const STOP_SECONDS = 30;
  * signal is aborted before it does, everything is restored.
  * @param beforeStop called right before the old container is stopped; if it throws, nothing has been changed
  * @param fill copies what the new container needs from the old one, before it starts
+ * @param undo reverts what `fill` did to shared volumes, before the old container starts again
  * @throws Failure, Cancelled
  */
 export async function replaceContainer(
@@ -49,6 +51,7 @@ export async function replaceContainer(
   beforeStop: () => Promise<void>,
   fill: (newId: string, signal: AbortSignal) => Promise<void>,
   signal: AbortSignal,
+  undo?: () => Promise<void>,
 ): Promise<Replacement> {
   const old = await inspectContainer(engine, oldId, signal);
   assertOutlivesStop(old);
@@ -63,6 +66,7 @@ export async function replaceContainer(
   const rollback = async (because: unknown) => {
     try {
       if (made !== undefined) await removeContainer(engine, made, undefined, true);
+      await undo?.();
       if (isAside) await renameContainer(engine, oldId, name);
       if (old.State.Running) await startServer(engine, oldId);
       if (brings !== undefined) await removeVolume(engine, brings);
@@ -92,7 +96,7 @@ export async function replaceContainer(
     throwIfCancelled(signal);
     await startServer(engine, made);
   } catch (error) {
-    await rollback(error);
+    if (!(error instanceof LockLost)) await rollback(error);
     throw error;
   }
   return { id: made, rollback, commit: () => removeSetAside(engine, name) };
@@ -122,6 +126,15 @@ async function removeUnborn(engine: Engine, name: string): Promise<void> {
 
 /** How a replacement differs from the original container. */
 export interface ContainerDifference {
+  /** Another image, and how its server is started. Only for containers that we created. */
+  readonly image?: {
+    readonly name: string;
+    readonly command: readonly string[];
+    /** Undefined: the image's own. So is the user. */
+    readonly entryPoint: readonly string[] | undefined;
+    readonly user?: string;
+    readonly capabilities: readonly string[];
+  };
   /** Command arguments to replace, keyed by their old values. */
   readonly replaceArguments?: ReadonlyMap<string, string>;
   /** The path of a mount to omit. */
@@ -160,7 +173,7 @@ export function sameOptions(
   const tcp = publish ? `${publish.port}/tcp` : '';
   // The engine rejects a host name and ports for a container that uses another one's network.
   const sharesNetwork = HostConfig.NetworkMode?.startsWith('container:');
-  return {
+  const options: Dockerode.ContainerCreateOptions = {
     ...Config,
     // A container without an explicit host name uses its id.
     Hostname: sharesNetwork || old.Id.startsWith(Config.Hostname) ? undefined : Config.Hostname,
@@ -181,6 +194,27 @@ export function sameOptions(
         : {}),
     },
     NetworkingConfig: { EndpointsConfig: endpoints(old, difference.fixedAddress === true) },
+  };
+  return difference.image ? withImage(options, difference.image) : options;
+}
+
+/** Leaves out what the container inherited from its image, such as the environment, which names the old version. */
+function withImage(
+  { Labels = {}, StopTimeout, HostConfig, NetworkingConfig }: Dockerode.ContainerCreateOptions,
+  { name, command, entryPoint, user, capabilities }: NonNullable<ContainerDifference['image']>,
+): Dockerode.ContainerCreateOptions {
+  return {
+    Image: name,
+    Cmd: [...command],
+    Entrypoint: entryPoint && [...entryPoint],
+    User: user,
+    Labels: Object.fromEntries(
+      Object.entries(Labels).filter(([key, value]) => hasOurLabels({ [key]: value })),
+    ),
+    StopTimeout,
+    ExposedPorts: Object.fromEntries(Object.keys(HostConfig?.PortBindings ?? {}).map((port) => [port, {}])),
+    HostConfig: { ...HostConfig, CapAdd: [...capabilities] },
+    NetworkingConfig,
   };
 }
 

@@ -15,7 +15,7 @@ import {
 } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
 import { shortContainerId } from '../../domain/format';
-import { NEVER, type OperationContext } from '../../domain/operation-context';
+import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
 import { parseInfo } from '../../domain/parse/info';
 import { holdForStop, STOPPED_MS } from '../../domain/repair/containers';
 import type { RecreateStep } from '../../domain/repair/repair-plan';
@@ -50,11 +50,24 @@ export async function recreateNode(
   const engine = await monitor.connect();
   const node = topology.nodes.find((n) => n.id === step.node.id);
   if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+  await replaceNode(monitor, topology.id, node, await changesFor(engine, node, step), operation);
+}
+
+/** {@link recreateNode} with any changes. @returns the id of the new container @throws Failure, Cancelled */
+export async function replaceNode(
+  monitor: EngineMonitor,
+  topologyId: string,
+  node: NodeSnapshot,
+  changes: Changes,
+  operation: OperationContext,
+): Promise<string> {
+  const engine = await monitor.connect();
   try {
     const replacement = await saveBeforeStop(monitor, node, operation, (beforeStop) =>
-      answeringReplacement(monitor, engine, topology.id, node, step, beforeStop, operation.signal),
+      answeringReplacement(monitor, engine, topologyId, node, changes, beforeStop, operation.signal),
     );
     await replacement.commit();
+    return replacement.id;
   } finally {
     await monitor.relistAfterwards();
   }
@@ -65,31 +78,35 @@ async function answeringReplacement(
   engine: Engine,
   topologyId: string,
   node: NodeSnapshot,
-  step: RecreateStep,
-  beforeStop: () => Promise<void>,
+  { difference, fill, beforeStop, undo, confirm }: Changes,
+  proveSaved: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<Replacement> {
-  const { difference, fill } = await changes(engine, node, step);
   // The login is copied before the new container starts: if that fails, no write is lost.
   const prepare = async (newId: string, filling: AbortSignal) => {
     await monitor.discovery.copyLogin(node, newId);
     await fill(newId, filling);
   };
   const oldIsBack = async (error: unknown): Promise<never> => {
-    await returned(monitor, topologyId, node);
+    if (!(error instanceof LockLost)) await returned(monitor, topologyId, node);
     throw error;
   };
   const replacement = await replaceContainer(
     engine,
     node.container.id,
     difference,
-    beforeStop,
+    async () => {
+      await beforeStop?.();
+      await proveSaved();
+    },
     prepare,
     signal,
+    undo,
   ).catch(oldIsBack);
   try {
     // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
     await awaitServer(monitor, topologyId, node, replacement.id);
+    await confirm?.(replacement.id);
     return replacement;
   } catch (error) {
     if (await mayHaveNewWrites(engine, node, replacement.id)) throw notReached(node, error);
@@ -136,13 +153,19 @@ const notReached = (node: NodeSnapshot, error: unknown): Failure =>
     cause: error,
   });
 
-interface Changes {
+export interface Changes {
   readonly difference: ContainerDifference;
   readonly fill: (newId: string, signal: AbortSignal) => Promise<void>;
+  /** Runs once the data is saved. If it throws, the node keeps running. */
+  readonly beforeStop?: () => Promise<void>;
+  /** Reverts what `fill` did to the node's volume. */
+  readonly undo?: () => Promise<void>;
+  /** Runs once the new server responds. If it throws, that counts as no response. */
+  readonly confirm?: (newId: string) => Promise<void>;
 }
 
 /** How the new container differs from the old one, and what is copied into it. */
-async function changes(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
+async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
   const oldId = node.container.id;
   const folder = node.evidence?.config?.dir || OWN_FOLDER;
   const copy = (newId: string, signal: AbortSignal) => copyFolder(engine, oldId, newId, folder, signal);

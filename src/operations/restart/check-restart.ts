@@ -1,0 +1,309 @@
+import { posix } from 'node:path';
+import { REWRITE } from '../../domain/failover/failover-plan';
+import { hasOpenSlots, planFailover } from '../../domain/failover/plan-failover';
+import { Failure } from '../../domain/failure';
+import { formatBytes } from '../../domain/format';
+import { refuseLoss } from '../../domain/loss';
+import type { OperationContext } from '../../domain/operation-context';
+import { parseInfo } from '../../domain/parse/info';
+import { changedDirectives } from '../../domain/restart/changed-config';
+import {
+  isDataNode,
+  loneMasters,
+  type NodeChange,
+  needsImage,
+  pendingNodes,
+  type RestartCheck,
+  stoppedNodes,
+} from '../../domain/restart/restart-plan';
+import { TRIAL_DIR, trialConf } from '../../domain/restart/trial-config';
+import { memoryOf } from '../../domain/room';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { render, type Text, text } from '../../domain/text';
+import { topologyStructure, usesTls } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
+import { LOADED_MS } from '../backup/loaded-server';
+import { loadedModules } from '../backup/modules';
+import { demandTls, fetchImage, serverVersionOf } from '../create/inspect-image';
+import { checkReadiness } from '../failover/check-readiness';
+import { connectNodes, explained } from '../node-handle';
+import { interruptedMasters } from './hand-over';
+import { changedConfig, nodesLacking, readConfig, reportedValues, saveConfig } from './node-config';
+import { currentTopology, settledTopology } from './settled-topology';
+import { OVERRIDDEN, Rejected, type Trial, type TrialServer, withTrialServer } from './trial-server';
+
+/**
+ * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
+ * what those write. The nodes themselves only save their configuration and a snapshot.
+ * @throws Failure if the change is impossible; LossRefused, Cancelled
+ */
+export async function checkRestart(
+  monitor: EngineMonitor,
+  topologyId: string,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<RestartCheck> {
+  const engine = await monitor.connect();
+  const found = await currentTopology(monitor, topologyId);
+  demandOwn(found);
+  if (change.image !== undefined) {
+    await fetchImage(engine, change.image, operation);
+    await serverVersionOf(engine, change.image, operation.signal);
+    if (usesTls(found)) await demandTls(engine, change.image, operation.signal);
+  }
+  if (stoppedNodes(found).length > 0 || (await interruptedMasters(engine, found)).length > 0) {
+    const note = text(
+      'The change has not been tried yet. That happens once all nodes are back, before any restart.',
+    );
+    return { wayBack: undefined, notes: [note] };
+  }
+  const outdated = new Set(found.nodes.filter((node) => needsImage(node, change)).map(({ id }) => id));
+  operation.step(text('Checking {0}', found.name));
+  const topology = await settledTopology(monitor, found, outdated, operation.signal);
+  return tryChange(monitor, topology, change, operation).catch((error: unknown) => {
+    throw explained(text('The change could not be tried, so no node was changed'), error);
+  });
+}
+
+/** @throws Failure */
+export function demandOwn({ origin, state, name }: TopologySnapshot): void {
+  if (origin !== 'created' || state !== 'complete')
+    throw new Failure(text('{0} cannot be changed: it is incomplete, or was created elsewhere.', name));
+}
+
+async function tryChange(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<RestartCheck> {
+  const { trials, settings } = await tryConfigurations(monitor, topology, change, operation);
+  const pending = await nodesLacking(monitor, topology, change, settings);
+  const notes: Text[] = [];
+  const results: DataResult[] = [];
+  for (const { master, replicas } of topologyStructure(topology).shards) {
+    if (!master) continue;
+    if (pending.has(master.id)) await demandRestartable(monitor, topology, master, settings, operation);
+    const family = [master, ...replicas].filter(({ id }) => pending.has(id));
+    if (family.length > 0) notes.push(...(await rejectedWrites(monitor, master, replicas.length)));
+    // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
+    for (const node of new Map(family.map((one) => [one.container.image, one])).values()) {
+      const trial = trials.get(node.id);
+      if (trial) results.push(await tryData(monitor, trial, operation));
+    }
+  }
+  const verdict =
+    results.find(({ way }) => way?.exists === false)?.way ?? results.find(({ way }) => way)?.way;
+  const all = [...results.flatMap((result) => result.notes), ...(verdict ? [verdict.note] : []), ...notes];
+  return {
+    wayBack: verdict?.exists,
+    notes: [...new Map(all.map((note) => [render(note), note])).values()],
+    settings,
+  };
+}
+
+/** Nodes that differ only in their address and role are tried once. */
+async function tryConfigurations(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<{ trials: ReadonlyMap<string, Trial>; settings: Record<string, string> }> {
+  const engine = await monitor.connect();
+  const directives = change.config
+    ? changedDirectives(change.config).filter((name) => !OVERRIDDEN.includes(name))
+    : [];
+  const trials = new Map<string, Trial>();
+  const tried = new Set<string>();
+  let settings: Record<string, string> = {};
+  for (const node of pendingNodes(topology, change)) {
+    await saveConfig(monitor, node);
+    const image = change.image ?? node.container.image;
+    const config = await changedConfig(engine, topology.spec, node, await readConfig(engine, node), change);
+    const trial = { topology, node, image, config };
+    trials.set(node.id, trial);
+    const essence = [image, ...trialConf(config.conf, 0).split('\n').sort()].join('\n');
+    if (tried.has(essence)) continue;
+    tried.add(essence);
+    operation.step(text('Trying the configuration of {0} on {1}', node.name, image));
+    await withTrialServer(monitor, trial, operation.signal, async (server) => {
+      await server.connection.run(['PING']);
+      if (!isDataNode(node)) return;
+      await demandCommands(server);
+      settings = await reportedValues(server.connection, directives);
+    });
+  }
+  return { trials, settings };
+}
+
+/** What a rolling restart and replication need. `rename-command` can take them away. */
+const COMMANDS = [
+  'CONFIG',
+  'INFO',
+  'ROLE',
+  'CLIENT',
+  'CLUSTER',
+  'REPLICAOF',
+  'PSYNC',
+  'REPLCONF',
+  'SAVE',
+  'BGSAVE',
+];
+
+async function demandCommands({ connection }: TrialServer): Promise<void> {
+  const known = await connection.run(['COMMAND', 'INFO', ...COMMANDS]);
+  const missing = COMMANDS.filter((_, i) => !(Array.isArray(known) && known[i]));
+  if (missing.length > 0)
+    throw new Failure(
+      text('The nodes could not be managed without these commands: {0}', missing.join(', ')),
+      {
+        next: text('No node was changed. Correct or remove the setting, or choose another image.'),
+      },
+    );
+}
+
+/** Settings that decide which files a server loads. */
+const DATA_FILES = ['appendonly', 'dbfilename', 'appendfilename', 'appenddirname'];
+
+/** A master has to be able to fail over or, without replicas, to find its data again. */
+async function demandRestartable(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  master: NodeSnapshot,
+  settings: Readonly<Record<string, string>>,
+  operation: OperationContext,
+): Promise<void> {
+  if (hasOpenSlots(master))
+    throw new Failure(text('{0} has partly migrated slots: finish or undo the migration first', master.name));
+  if (loneMasters(topology).includes(master)) {
+    const now = await reportedValues(await monitor.connectionTo(master.id), DATA_FILES);
+    const moved = DATA_FILES.find((name) => name in settings && settings[name] !== now[name]);
+    if (moved === undefined) return;
+    throw new Failure(
+      text('{0} might not find its data after a restart with a different {1}', master.name, moved),
+      {
+        next: text('No node was changed. Add a replica first.'),
+      },
+    );
+  }
+  const plan = planFailover(topology, master.id);
+  if (plan.kind === 'cannot')
+    throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
+  const handle = await connectNodes(monitor, topology, operation);
+  const roles = { master: handle(plan.master), to: handle(plan.to), others: plan.others.map(handle) };
+  await checkReadiness(monitor, topology, roles, operation);
+}
+
+async function rejectedWrites(
+  monitor: EngineMonitor,
+  master: NodeSnapshot,
+  replicas: number,
+): Promise<Text[]> {
+  const name = 'min-replicas-to-write';
+  const needed = Number((await reportedValues(await monitor.connectionTo(master.id), [name]))[name]);
+  return replicas > 0 && needed >= replicas
+    ? [text('Writes are rejected while a replica restarts, because min-replicas-to-write is {0}.', needed)]
+    : [];
+}
+
+interface WayBack {
+  readonly exists: boolean;
+  readonly note: Text;
+}
+
+interface DataResult {
+  readonly notes: readonly Text[];
+  /** Undefined if the image stays. */
+  readonly way: WayBack | undefined;
+}
+
+async function tryData(
+  monitor: EngineMonitor,
+  trial: Trial,
+  operation: OperationContext,
+): Promise<DataResult> {
+  const { node, image } = trial;
+  const { signal } = operation;
+  operation.step(text('Trying the data of {0} on {1}', node.name, image));
+  const source = { name: node.name, connection: await monitor.connectionTo(node.id) };
+  const dump = await dumpFileOf(source);
+  try {
+    await idle(source, signal);
+    await source.connection.run(['BGSAVE']);
+    await written(source, signal);
+    const snapshot = { container: node.container.id, path: posix.join(dump.folder, dump.file) };
+    return await withTrialServer(monitor, { ...trial, snapshot }, signal, async (server) => {
+      const kept = (await loadedModules(server)).map(({ name }) => name);
+      const gone = (await loadedModules(source)).filter(
+        ({ name, load }) => load.length > 0 && !kept.includes(name),
+      );
+      const notes = [
+        text('A temporary server with {0} has loaded the configuration and the data.', image),
+        ...gone.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
+        ...(await demandRoom(server, operation)),
+      ];
+      const way = needsImage(node, { image })
+        ? await tryWayBack(monitor, trial, server, dump.file, operation)
+        : undefined;
+      return { notes, way };
+    });
+  } finally {
+    await tidy(await monitor.connect(), node.container.id, source, dump, monitor.log);
+  }
+}
+
+/** The same data may take more memory in another server. @returns the loss, if it is accepted */
+async function demandRoom({ name, connection }: TrialServer, operation: OperationContext): Promise<Text[]> {
+  const { used, limit } = memoryOf(parseInfo(String(await connection.run(['INFO']))));
+  if (limit === 0 || used <= limit) return [];
+  const loss = text(
+    '{0} would need {1}, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
+    name,
+    formatBytes(used),
+    formatBytes(limit),
+  );
+  refuseLoss(operation, [loss], text('No node was changed. Raise the memory limit first.'));
+  return [loss];
+}
+
+/** Starts the node's present image with the files that the new server writes. */
+async function tryWayBack(
+  monitor: EngineMonitor,
+  { topology, node, image }: Trial,
+  { connection, containerId }: TrialServer,
+  dumpFile: string,
+  operation: OperationContext,
+): Promise<WayBack> {
+  const engine = await monitor.connect();
+  const old = node.container.image;
+  operation.step(text('Trying the way back to {0}', old));
+  await connection.run(['SAVE'], LOADED_MS);
+  await connection.run(REWRITE, LOADED_MS);
+  const files = await readConfig(engine, node, containerId, TRIAL_DIR);
+  const config = await changedConfig(engine, topology.spec, node, files, { image: old }, image);
+  const snapshot = { container: containerId, path: `${TRIAL_DIR}/${dumpFile}` };
+  try {
+    await withTrialServer(
+      monitor,
+      { topology, node, image: old, config, snapshot },
+      operation.signal,
+      async () => {},
+    );
+    const note = text(
+      'There is a way back: {0} reads what {1} writes, as long as you use no newer features.',
+      old,
+      image,
+    );
+    return { exists: true, note };
+  } catch (error) {
+    if (!(error instanceof Rejected)) throw error;
+    const note = text(
+      'There is no way back in place: {0} cannot read what {1} writes ({2}). To return, restore the backup from before the change into a new topology.',
+      old,
+      image,
+      error.why ?? '',
+    );
+    return { exists: false, note };
+  }
+}

@@ -1,0 +1,168 @@
+import { posix } from 'node:path';
+import type { Engine } from '../../docker/engine';
+import { readFile } from '../../docker/files';
+import type { TarFile } from '../../docker/tar';
+import { DATA_CONF, DATA_DIR } from '../../domain/create/plan-topology';
+import { REWRITE } from '../../domain/failover/failover-plan';
+import { Failure } from '../../domain/failure';
+import { NEVER } from '../../domain/operation-context';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import {
+  changedDirectives,
+  forImage,
+  type ImageTraits,
+  linesOf,
+  withChange,
+} from '../../domain/restart/changed-config';
+import {
+  type ConfigChange,
+  isDataNode,
+  type NodeChange,
+  needsImage,
+} from '../../domain/restart/restart-plan';
+import { withMastersShardIds } from '../../domain/shard-ids';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import type { NodeConnection } from '../../redis/connection';
+import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { explained } from '../node-handle';
+
+/** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
+export interface NodeConfig {
+  readonly conf: string;
+  readonly nodesConf: string | undefined;
+}
+
+const NODES_CONF = 'nodes.conf';
+
+const confName = (node: NodeSnapshot): string =>
+  isDataNode(node) ? posix.basename(DATA_CONF) : 'sentinel.conf';
+
+export async function serverCommand(
+  engine: Engine,
+  node: NodeSnapshot,
+  image: string,
+  folder: string,
+): Promise<string[]> {
+  const { product } = await serverVersionOf(engine, image, NEVER);
+  return [`${product}-${isDataNode(node) ? 'server' : 'sentinel'}`, `${folder}/${confName(node)}`];
+}
+
+/** Makes a server write what was set while it ran, and its role, to its file. @throws Failure */
+export async function saveConfig(monitor: EngineMonitor, node: NodeSnapshot): Promise<void> {
+  const connection = await monitor.connectionTo(node.id);
+  await connection
+    .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], 15_000)
+    .catch((error: unknown) => {
+      throw explained(text('{0} could not save its configuration', node.name), error);
+    });
+}
+
+/** Reads a node's files, or their copies in another container. @throws Failure */
+export async function readConfig(
+  engine: Engine,
+  node: NodeSnapshot,
+  containerId: string = node.container.id,
+  folder: string = DATA_DIR,
+): Promise<NodeConfig> {
+  const read = async (name: string): Promise<string | undefined> =>
+    (await readFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
+  const conf = await read(confName(node));
+  if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confName(node)));
+  return {
+    conf,
+    nodesConf: linesOf(conf, 'cluster-enabled').length > 0 ? await read(NODES_CONF) : undefined,
+  };
+}
+
+export const serverFile = (path: string, latin1: string): TarFile => ({
+  path,
+  content: Buffer.from(latin1, 'latin1'),
+  mode: 0o600,
+  uid: SERVER_UID,
+  gid: SERVER_GID,
+});
+
+export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
+  serverFile(confName(node), conf),
+  ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
+];
+
+const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
+  remove,
+  add: add.map((line) => Buffer.from(line).toString('latin1')),
+});
+
+/** A node's files after a change. @param from the image whose server wrote them @throws Failure */
+export async function changedConfig(
+  engine: Engine,
+  spec: Spec | undefined,
+  node: NodeSnapshot,
+  { conf, nodesConf }: NodeConfig,
+  { image, config }: NodeChange,
+  from: string = node.container.image,
+): Promise<NodeConfig> {
+  const kind = isDataNode(node) ? 'data' : 'sentinel';
+  const adapted = forImage(
+    conf,
+    kind,
+    spec,
+    await traitsOf(engine, from),
+    await traitsOf(engine, image ?? from),
+  );
+  return {
+    conf: config && kind === 'data' ? withChange(adapted, inLatin1(config)) : adapted,
+    nodesConf: nodesConf && withMastersShardIds(nodesConf),
+  };
+}
+
+async function traitsOf(engine: Engine, image: string): Promise<ImageTraits> {
+  const server = await serverVersionOf(engine, image, NEVER);
+  const { modules, moduleConf } = await serverStartOf(engine, image, NEVER);
+  const loaded = linesOf(moduleConf, 'loadmodule').flatMap((line) => line.split(/\s+/)[1] ?? []);
+  return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loaded] };
+}
+
+/** The values of those directives that a server reports. @throws NoRoute, NoReply, ServerError */
+export async function reportedValues(
+  connection: NodeConnection,
+  directives: readonly string[],
+): Promise<Record<string, string>> {
+  const replies = await Promise.all(directives.map((name) => connection.run(['CONFIG', 'GET', name])));
+  return Object.fromEntries(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+}
+
+/**
+ * The ids of the nodes that lack a change.
+ * @param settings what a server with the change reports. Other directives, such as `rename-command`, are looked up in
+ *   the node's file
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function nodesLacking(
+  monitor: EngineMonitor,
+  { nodes }: TopologySnapshot,
+  change: NodeChange,
+  settings: Readonly<Record<string, string>>,
+): Promise<Set<string>> {
+  const lacksConfig = async (node: NodeSnapshot, config: ConfigChange): Promise<boolean> => {
+    const directives = changedDirectives(config);
+    const values = await reportedValues(await monitor.connectionTo(node.id), directives);
+    const { conf } = await readConfig(await monitor.connect(), node);
+    const wanted = withChange(conf, inLatin1(config));
+    return directives.some((name) =>
+      name in settings
+        ? values[name] !== settings[name]
+        : linesOf(conf, name).join('\n') !== linesOf(wanted, name).join('\n'),
+    );
+  };
+  const lacking = new Set<string>();
+  for (const node of nodes)
+    if (
+      needsImage(node, change) ||
+      (change.config && isDataNode(node) && (await lacksConfig(node, change.config)))
+    )
+      lacking.add(node.id);
+  return lacking;
+}

@@ -1,0 +1,165 @@
+import { removeUnstarted } from '../../docker/helper-container';
+import { LABEL } from '../../docker/labels';
+import { listBackups, listBackupVolumes } from '../../docker/volumes';
+import { type Backup, suggestedBackupName } from '../../domain/backup';
+import { assertChecks } from '../../domain/checks';
+import { Failure } from '../../domain/failure';
+import { monitoredName } from '../../domain/node-health';
+import type { OperationContext } from '../../domain/operation-context';
+import {
+  isDataNode,
+  type NodeChange,
+  needsImage,
+  nextStep,
+  type RestartCheck,
+  stoppedNodes,
+} from '../../domain/restart/restart-plan';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { createBackup, deleteBackup } from '../backup/create-backup';
+import { startNodes } from '../lifecycle';
+import { explained, nodeHandles } from '../node-handle';
+import { checkTopology } from '../verify/verify-topology';
+import { checkRestart, demandOwn } from './check-restart';
+import { finishHandOver, handOver } from './hand-over';
+import { nodesLacking } from './node-config';
+import { restartNode, settleContainers } from './restart-node';
+import { currentTopology, SETTLED_MS, settledTopology } from './settled-topology';
+import { trialPurpose } from './trial-server';
+
+export interface RestartOutcome {
+  /** Names of the nodes, in order. */
+  readonly restarted: readonly string[];
+  readonly failovers: number;
+  /** The data from before a change of the image. */
+  readonly backup: Backup | undefined;
+  readonly notes: readonly Text[];
+}
+
+/**
+ * Restarts the nodes that lack a change one at a time, without losing an acknowledged write. Each step follows from
+ * what the nodes report, so after a failure, a cancellation or a crash, running it again finishes the job.
+ * @param checked the result of {@link checkRestart} for this change, if the caller has it
+ * @throws Failure, Cancelled
+ */
+export async function rollingRestart(
+  monitor: EngineMonitor,
+  topologyId: string,
+  change: NodeChange,
+  operation: OperationContext,
+  checked?: RestartCheck,
+): Promise<RestartOutcome> {
+  await monitor.connect();
+  const found = await currentTopology(monitor, topologyId);
+  demandOwn(found);
+  const unfinished = text('The rolling restart of {0} was not finished', found.name);
+  try {
+    await recover(monitor, found, operation);
+    const { settings, notes } = checked?.settings
+      ? checked
+      : await checkRestart(monitor, topologyId, change, operation);
+    if (!settings)
+      throw new Failure(unfinished, { why: 'a node has stopped', remedies: ['retry', 'openDashboard'] });
+    const topology = await currentTopology(monitor, topologyId);
+    const pending = await nodesLacking(monitor, topology, change, settings);
+    const backup = await backUp(monitor, topology, change, operation);
+    const outcome = await restartAll(monitor, topology, pending, change, operation);
+    await readBack(monitor, topologyId, change, settings, operation);
+    return { ...outcome, backup, notes: [...notes, ...outcome.notes] };
+  } catch (error) {
+    throw explained(unfinished, error);
+  }
+}
+
+/** Cleans up after an interrupted run. */
+async function recover(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  await removeUnstarted(engine, trialPurpose(topology.id));
+  await settleContainers(engine, topology, operation);
+  const stopped = stoppedNodes(await currentTopology(monitor, topology.id)).map(({ id }) => id);
+  if (stopped.length > 0) await startNodes(monitor, stopped, operation);
+  await finishHandOver(monitor, topology.id, operation);
+}
+
+/** A run that continues another keeps its backup: a new one might be in a format that the old image cannot read. */
+async function backUp(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<Backup | undefined> {
+  if (!topology.nodes.some((node) => needsImage(node, change))) return undefined;
+  const engine = await monitor.connect();
+  const name = `${topology.name.slice(0, 40)} before ${change.image?.slice(-45)}`;
+  const { saved } = await listBackups(engine, operation.signal);
+  const [earlier] = saved
+    .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
+    .sort((a, b) => b.at - a.at);
+  if (earlier && topology.nodes.some((node) => isDataNode(node) && !needsImage(node, change))) return earlier;
+  const free = suggestedBackupName(name, saved);
+  for (const { labels } of await listBackupVolumes(engine)) {
+    // No finished backup has this name, so an interrupted run has left the volume.
+    const id = labels[LABEL.savedName] === free ? labels[LABEL.saved] : undefined;
+    if (id !== undefined) await deleteBackup(engine, id);
+  }
+  return createBackup(monitor, topology.id, free, operation);
+}
+
+async function restartAll(
+  monitor: EngineMonitor,
+  initial: TopologySnapshot,
+  nodeIds: ReadonlySet<string>,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<Omit<RestartOutcome, 'backup'>> {
+  const pending = new Set(nodeIds);
+  const demoted = new Set<string>();
+  const restarted: string[] = [];
+  const notes: Text[] = [];
+  for (;;) {
+    const topology = await settledTopology(monitor, initial, pending, operation.signal);
+    const step = nextStep(topology, pending);
+    if (!step) return { restarted, failovers: demoted.size, notes };
+    const { id, name } = step.node;
+    if (step.kind === 'failover') {
+      if (demoted.has(id))
+        throw new Failure(text('{0} became master again before it could restart', name), {
+          remedies: ['retry', 'openDashboard'],
+        });
+      notes.push(...(await handOver(monitor, topology, step, operation)));
+      demoted.add(id);
+    } else {
+      operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
+      await restartNode(monitor, topology, step.node, change, operation);
+      pending.delete(id);
+      restarted.push(name);
+      operation.step(text('Waiting for {0} to rejoin', name));
+    }
+  }
+}
+
+async function readBack(
+  monitor: EngineMonitor,
+  topologyId: string,
+  change: NodeChange,
+  settings: Readonly<Record<string, string>>,
+  operation: OperationContext,
+): Promise<void> {
+  const topology = await currentTopology(monitor, topologyId);
+  operation.step(text('Checking {0}', topology.name));
+  const lacking = await nodesLacking(monitor, topology, change, settings);
+  const names = topology.nodes.filter(({ id }) => lacking.has(id)).map(({ name }) => name);
+  if (names.length > 0)
+    throw new Failure(text('The change has not taken effect on {0}', names.join(', ')), {
+      remedies: ['retry', 'showLog'],
+    });
+  const whole = { shape: topology.shape, name: monitoredName(topology) };
+  assertChecks(
+    await checkTopology(whole, await nodeHandles(monitor, topology), SETTLED_MS, operation.signal, false),
+  );
+}

@@ -1,0 +1,55 @@
+import { Failure } from '../../domain/failure';
+import { unsettled } from '../../domain/restart/restart-plan';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { userAction } from '../../domain/user-actions';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { NotYet, waitUntil } from '../wait';
+
+/** How long nodes may take to find each other while none of them transfers or loads data. ms */
+export const SETTLED_MS = 60_000;
+
+/** The limit that includes full synchronizations. ms */
+const SYNCED_MS = 1_800_000;
+
+/** @throws Failure */
+export async function currentTopology(monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> {
+  await monitor.relist();
+  const topology = await monitor.askAll(topologyId);
+  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  return topology;
+}
+
+const isBusy = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'data'
+    ? answer.server.loading || (answer.replication.role === 'replica' && answer.replication.syncInProgress)
+    : answer.kind === 'unreachable' && answer.reason === 'loading';
+
+/**
+ * Waits until the topology can do without one of its nodes.
+ * @param pending ids of the nodes that have yet to restart
+ * @throws Failure, Cancelled
+ */
+export function settledTopology(
+  monitor: EngineMonitor,
+  { id, name }: TopologySnapshot,
+  pending: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<TopologySnapshot> {
+  const what = text('{0} is not healthy enough for a rolling restart', name);
+  const next = text('Use {0}, then apply the change again.', userAction('repair'));
+  let busyAt = Date.now();
+  const look = async (): Promise<TopologySnapshot | NotYet> => {
+    const topology = await currentTopology(monitor, id);
+    const why = unsettled(topology, pending);
+    if (why === undefined) return topology;
+    if (topology.nodes.some(isBusy)) busyAt = Date.now();
+    const staysAway = topology.nodes.some(
+      ({ container }) => container.state !== 'running' || container.cutOffFrom,
+    );
+    if (staysAway || Date.now() - busyAt > SETTLED_MS)
+      throw new Failure(what, { why, next, remedies: ['openDashboard'] });
+    return new NotYet(why);
+  };
+  return waitUntil(what, look, { signal, timeoutMs: SYNCED_MS, everyMs: 250, next });
+}

@@ -1,0 +1,136 @@
+import { randomInt } from 'node:crypto';
+import { posix } from 'node:path';
+import { copyFile, putFiles } from '../../docker/files';
+import { holdContainer } from '../../docker/helper-container';
+import { inspectImage } from '../../docker/images';
+import { DATA_DIR } from '../../domain/create/plan-topology';
+import { TLS_FOLDER } from '../../domain/create/tls';
+import { Failure } from '../../domain/failure';
+import { loadFailure } from '../../domain/load-failure';
+import { configWord, shellWord } from '../../domain/quoting';
+import { withChange } from '../../domain/restart/changed-config';
+import { TRIAL_DIR, trialConf, trialNodesConf } from '../../domain/restart/trial-config';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { usesTls } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { serverTarget } from '../../monitor/server-target';
+import { NodeConnection } from '../../redis/connection';
+import type { Server } from '../backup/keyspace';
+import { LOADED_MS } from '../backup/loaded-server';
+import { SERVER_GID, SERVER_UID, serverStartOf } from '../create/inspect-image';
+import { NotYet, waitUntil } from '../wait';
+import { configFiles, type NodeConfig, serverCommand } from './node-config';
+
+export interface Trial {
+  readonly topology: TopologySnapshot;
+  readonly node: NodeSnapshot;
+  readonly image: string;
+  readonly config: NodeConfig;
+  /** A snapshot to load; without one, only the configuration is tried. */
+  readonly snapshot?: { readonly container: string; readonly path: string };
+}
+
+export interface TrialServer extends Server {
+  readonly containerId: string;
+}
+
+/** A temporary server exited instead of starting. */
+export class Rejected extends Failure {}
+
+const READY = /ready to accept connections|Sentinel ID is/i;
+
+/** On the built-in engine, all containers share this machine's ports. */
+const PORT_TAKEN = /address already in use/i;
+
+export const trialPurpose = (topologyId: string): string => `trial-${topologyId}`;
+
+/**
+ * Starts a temporary server the way a node would be started, with copies of its files, while `act` runs.
+ * @throws Rejected, Failure, Cancelled; nothing is left behind
+ */
+export async function withTrialServer<T>(
+  monitor: EngineMonitor,
+  trial: Trial,
+  signal: AbortSignal,
+  act: (server: TrialServer) => Promise<T>,
+): Promise<T> {
+  const { topology, node, image, snapshot } = trial;
+  const engine = await monitor.connect();
+  const { entrypoint } = await inspectImage(engine, image, signal);
+  const { runsAs } = await serverStartOf(engine, image, signal);
+  const command = [...entrypoint, ...(await serverCommand(engine, node, image, TRIAL_DIR))];
+  const port = randomInt(10_000, 22_000);
+  const fill = async (id: string): Promise<void> => {
+    const folder = { path: posix.basename(TRIAL_DIR), mode: 0o700, uid: SERVER_UID, gid: SERVER_GID };
+    const files = configFiles(node, isolated(trial, port)).map((file) => ({
+      ...file,
+      path: `${folder.path}/${file.path}`,
+    }));
+    await putFiles(engine, id, '/', files, { folders: [folder], signal });
+    const tls = usesTls(topology) && { container: node.container.id, path: `${DATA_DIR}/${TLS_FOLDER}` };
+    for (const from of [tls, snapshot])
+      if (from) await copyFile(engine, from, { container: id, folder: TRIAL_DIR }, signal);
+  };
+  // The shell turns into the server; a process beside it stops the server when the input closes.
+  const script = `cd ${TRIAL_DIR}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$) & exec ${command.map(shellWord).join(' ')}`;
+  const options = { image, script, user: runsAs.user ?? '', purpose: trialPurpose(topology.id) };
+  const helper = await holdContainer(engine, options, fill, signal);
+  const place = {
+    name: node.name,
+    port,
+    container: { id: helper.id, ip: undefined, publishedPort: undefined },
+  };
+  const connection = new NodeConnection(
+    serverTarget(engine, place, async () => monitor.targetTo(node.id)?.login?.()),
+  );
+  try {
+    await waitUntil(
+      text('{0}: waiting for a temporary server with its files', node.name),
+      async () => helper.hasEnded() || READY.test(helper.words()) || new NotYet('still loading'),
+      { signal, timeoutMs: LOADED_MS },
+    );
+    if (!helper.hasEnded()) return await act({ name: node.name, connection, containerId: helper.id });
+    if (!PORT_TAKEN.test(helper.words())) throw rejection(trial, helper.words());
+  } finally {
+    connection.close();
+    await helper.release();
+  }
+  return withTrialServer(monitor, trial, signal, act);
+}
+
+function isolated({ config: { conf, nodesConf }, snapshot }: Trial, port: number): NodeConfig {
+  const loading = snapshot
+    ? [
+        'appendonly no',
+        'maxmemory-policy noeviction',
+        `dbfilename ${configWord(posix.basename(snapshot.path))}`,
+      ]
+    : [];
+  // The log has to say when the server is ready.
+  const add = [...loading, 'loglevel notice'];
+  return {
+    conf: withChange(trialConf(conf, port), { remove: [], add }),
+    nodesConf: nodesConf && trialNodesConf(nodesConf),
+  };
+}
+
+/** Directives for which a temporary server does not report what the node would. */
+export const OVERRIDDEN: readonly string[] = ['loglevel', 'unixsocket', 'cluster-port', 'bind-source-addr'];
+
+function rejection({ node, image, snapshot }: Trial, output: string): Rejected {
+  const unloaded = loadFailure(node.name, image, output);
+  const badLine = /^>>> (.*)\n(.*)/m.exec(output);
+  const why = badLine ? `${badLine[1]}: ${badLine[2]}` : unloaded.why;
+  return snapshot
+    ? new Rejected(unloaded.what, {
+        why,
+        next: text(
+          'No node was changed. The new server needs the modules and databases that the data uses, and has to know its format: a newer version of the same product does.',
+        ),
+      })
+    : new Rejected(text('{0} would not start with this configuration on {1}', node.name, image), {
+        why,
+        next: text('No node was changed. Correct or remove the setting, or choose another image.'),
+      });
+}

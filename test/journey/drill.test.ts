@@ -42,6 +42,8 @@ journey('kill a master under Sentinel while a program writes, and read what it f
   await me.picture('4-waiting');
   // The report opens by itself.
   await dashboard.report.getByRole('heading', { name: /^No writes for \d/ }).waitFor();
+  await dashboard.report.getByText('The sentinels wait for a reply').waitFor();
+  await dashboard.report.getByText('They elect a leader').waitFor();
   await me.picture('5-report');
   await rowOf(workbench, master.name, 'replica of').waitFor();
   await dashboard.inReport('Copy as Markdown').click();

@@ -32,6 +32,8 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   const promoted = new RegExp(`^(${others.map((node) => node.name).join('|')}), healthy, master$`);
   await workbench.treeRow(promoted).waitFor();
   await dashboard.health(/is master; 1 of 2 replicas in sync/).waitFor();
+  await dashboard.health().getByText(`took over from ${old.name}`).waitFor();
+  await dashboard.happened('a new master after').locator('.steps').waitFor();
   await picture('3-promoted');
   const master = (await rowsOf(workbench, name)).find((row) => promoted.test(row))?.split(',')[0] ?? '';
   const after = await ground.look(name);
@@ -47,7 +49,23 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await seeRow(workbench, name, /healthy, .*2 of 2 replicas in sync; 3 of 3 sentinels agree/);
   await dashboard.drawn(old.name, `replica of ${master}`).waitFor();
   await dashboard.health('3 of 3 sentinels agree').waitFor();
+  await dashboard.frame.getByRole('img', { name: /^Outage of about [\d.]+ s/ }).waitFor();
   await picture('4-returned');
+
+  // A menu that is closed returns the keyboard to its node.
+  const { keyboard } = workbench.page;
+  await dashboard.drawn(old.name).click();
+  for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
+  await workbench.menuItems().first().waitFor();
+  await keyboard.press('Escape');
+  await expect
+    .poll(() =>
+      dashboard.frame.evaluate(
+        () => document.hasFocus() && document.activeElement?.getAttribute('data-node'),
+      ),
+    )
+    .toBe(old.id);
+
   await ground.look(name);
   await eventually('the key is on the old master', 10_000, async () => {
     const value = await ground.run(old, 'GET', 'journey');

@@ -52,7 +52,7 @@ export class Handover {
     await dashboard.drawn(to, 'master').waitFor();
     await dashboard.drawn(from, `replica of ${to}`).waitFor();
     const entry = dashboard.happened(result).locator('.unfold').first();
-    await entry.click();
+    if ((await entry.getAttribute('aria-expanded')) !== 'true') await entry.click();
     const steps = dashboard.frame.locator('.steps');
     await steps
       .getByText(new RegExp(`${to} is master`))

@@ -48,7 +48,9 @@ journey('reshard with pause, continue and cancel; rebalance; drain', 'reshard', 
   await dashboard.frame.locator('.deck').getByText('Speed').waitFor();
   await picture('3-under-way');
   await dashboard.inDeck('Cancel').click();
-  await dashboard.happened(/Canceled after [\d,]+ slots with [\d,]+ keys; no slot is left open\./).waitFor();
+  await dashboard
+    .happened(/Canceled after [\d,]+ slots? with [\d,]+ keys?; no slot is left open\./)
+    .waitFor();
   await picture('4-cancelled');
   await demandWhole(me, name, total);
   const shares = await sharesOf(me, name);
@@ -106,6 +108,9 @@ journey(
     await expect.poll(() => dashboard.happened(/Moved 100 slots/).count(), { timeout: MOVED_MS }).toBe(2);
     await demandWhole(me, name, total);
     expect((await mastersOf(me, name)).map(ownSlots)).toEqual(before);
+    await picture('0-moved-back');
+    expect(await dashboard.happened(/slots/).count(), 'one entry for each migration').toBe(2);
+    expect(await workbench.notification('Moved 100 slots').count()).toBe(0);
 
     // Keys that take far more than the room that the last master has.
     const key = keyInSlots('large', [moved[0], moved[0]]);

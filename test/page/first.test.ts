@@ -21,7 +21,7 @@ test('what stands in the document is shown without a message; the page still ask
   await page.locator('header h1').waitFor();
   await expect.poll(() => page.locator('h1').textContent()).toBe(cluster().name);
   expect(await page.locator('#page').getAttribute('data-first')).toBeNull();
-  expect((await sent()).map((m) => m.kind)).toEqual(['ready']);
+  expect((await sent()).filter((m) => m.kind !== 'call')).toEqual([{ kind: 'ready' }]);
   await show({ ...cluster(), name: 'renamed meanwhile' });
   await expect.poll(() => page.locator('h1').textContent()).toBe('renamed meanwhile');
   expect(await offences()).toEqual([]);

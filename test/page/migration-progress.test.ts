@@ -65,7 +65,7 @@ test('an order that is not taken says why', async () => {
   await o.send({ kind: 'migration', progress: running() });
   await button(deck(o), 'Pause').click();
   const message = 'No slot migration is running in this window.';
-  await o.send({ kind: 'reply', id: 1, result: { ok: false, message } });
+  await o.send({ kind: 'reply', id: (await calls(o))[0]?.id, result: { ok: false, message } });
   await expect.poll(() => deck(o).locator('[role=alert]').textContent()).toContain(message);
   await o.close();
 });

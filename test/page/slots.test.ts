@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Opened, pages } from './open-page';
-import { button } from './parts';
+import { calls, button } from './parts';
 import { cluster, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
 
 const { open } = pages();
@@ -11,7 +11,7 @@ test('a hole is seen on the ribbon, and no band leads from it', async () => {
   await o.show(cluster());
   const pixel = () =>
     section(o)
-      .locator('canvas')
+      .locator('canvas').last()
       .evaluate((c) => {
         const canvas = c as HTMLCanvasElement;
         const x = Math.round((5730 / 16384) * canvas.width);
@@ -28,7 +28,7 @@ test('a hole is seen on the ribbon, and no band leads from it', async () => {
 const ribbon = (o: Opened) => section(o).locator('[role=slider]');
 const readout = (o: Opened) => section(o).locator('.readout').textContent();
 const spoken = (o: Opened) => section(o).locator('[aria-live=polite]').textContent();
-const lastTick = (o: Opened) => section(o).locator('canvas').screenshot();
+const lastTick = (o: Opened) => section(o).locator('canvas').last().screenshot();
 
 test('arrow keys go through slots and ranges; who owns them is said once the keys rest', async () => {
   const o = await open();
@@ -116,7 +116,7 @@ test('the slot of a key is found as the servers find it, and shown', async () =>
   await o.page.keyboard.press('Enter');
   expect(await ribbon(o).getAttribute('aria-valuenow')).toBe('8363');
   expect(await readout(o)).toBe('slot 8363 · orders-7002 · served');
-  expect((await o.sent()).filter((m) => m.kind === 'call')).toEqual([]);
+  expect(await calls(o)).toEqual([]);
   await button(section(o), 'Move…').click();
   await expect
     .poll(() => o.page.locator('section.migration').textContent())

@@ -43,9 +43,8 @@ scene('create, watch, kill the master, see the failover', 'Dark Modern', async (
   await pause(2 * READ);
   await dashboard
     .happened(/a new master after/)
-    .locator('.unfold')
-    .first()
-    .click();
+    .locator('.steps')
+    .waitFor();
   await pause(2 * READ);
   await take('sentinel-failover');
   await workbench.chooseFromMenu(rowOf(workbench, master?.name ?? ''), 'Start Node');

@@ -24,11 +24,15 @@ export function text(template: string, ...args: TextArg[]): Text {
 
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
 export function render(t: Text, translate: Translate = (template) => template): string {
-  return withSingulars(translate(t.key, t.action), t.args).replace(/\{(\d+)\}/g, (hole, n: string) => {
+  const template = withSingulars(translate(t.key, t.action), t.args);
+  return template.replace(/\{(\d+)\}( (?=\p{sc=Han}))?/gu, (hole, n: string, space: string = '') => {
     const arg = t.args[Number(n)];
     if (arg === undefined) return hole;
     const part = typeof arg === 'string' ? withUnit(arg) : arg;
-    return typeof part === 'object' ? render(part, translate) : String(part);
+    if (typeof part !== 'object') return `${part}${space}`;
+    const words = render(part, translate);
+    // Chinese has a space after Latin letters and digits, but none between its own characters.
+    return space && /\p{sc=Han}$/u.test(words) ? words : words + space;
   });
 }
 

@@ -101,13 +101,17 @@ test('what cannot be counted is said, and asked again on demand', async () => {
   await o.show(cluster());
   await button(bar(o), 'Move Slots…').click();
   await expect.poll(async () => (await calls(o)).length).toBe(1);
-  await o.send({ kind: 'reply', id: (await calls(o))[0]?.id, result: { ok: false, message: 'orders-7002 is not responding' } });
+  await o.send({
+    kind: 'reply',
+    id: (await calls(o))[0]?.id,
+    result: { ok: false, message: 'orders-7002 is not responding' },
+  });
   await expect
     .poll(() => form(o).textContent())
     .toContain('Keys could not be counted: orders-7002 is not responding');
   await button(rail(o), 'Try Again').click();
   await expect.poll(async () => (await calls(o)).length).toBe(2);
-  await o.send({ kind: 'reply', id: 2, result: { ok: true, value: { keys: 'many' } } });
+  await o.send({ kind: 'reply', id: (await calls(o))[1]?.id, result: { ok: true, value: { keys: 'many' } } });
   await expect.poll(() => form(o).textContent()).toContain('The reply could not be read.');
   await o.close();
 });

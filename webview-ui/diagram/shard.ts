@@ -19,22 +19,24 @@ const idleRate = (sentinels: number): number => 15 + 200 * sentinels;
  * @param rows the same nodes in the order shown
  */
 export function shardRows(nodes: readonly NodeSnapshot[], scene: Scene, rows = nodes): VNode {
-  const [master, ...replicas] = nodes;
-  const rate = master && scene.history.of(master.id, 'bytesPerSecond')?.last?.value;
-  const isCut =
-    isSilent(master) ||
-    replicas.every((replica) => replica.answer.kind !== 'pending' && !isFollowing(replica));
-  // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
-  const still = !rate || !(rate > idleRate(scene.structure.sentinels.length)) || isCut;
+  const [master] = nodes;
+  const rate = (master && scene.history.of(master.id, 'bytesPerSecond')?.last?.value) || 0;
   const isOff = scene.health.level === 'off';
   const at = master ? rows.indexOf(master) : 0;
-  const flow = (direction: 'up' | 'down', from: number, to: number): Child =>
-    from < to &&
-    el('i', {
+  const flow = (direction: 'up' | 'down', from: number, to: number): Child => {
+    const replicas = rows.slice(from, to + 1).filter((node) => node !== master);
+    if (replicas.length === 0) return undefined;
+    const isCut =
+      isSilent(master) ||
+      replicas.every((replica) => replica.answer.kind !== 'pending' && !isFollowing(replica));
+    // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
+    const still = rate <= idleRate(scene.structure.sentinels.length) || isCut;
+    return el('i', {
       key: direction,
       class: `flow${direction === 'up' ? ' up' : ''}${still ? ' still' : ''}${isCut && !isOff ? ' cut' : ''}`,
-      css: { '--pace': `${pace(rate ?? 0).toFixed(1)}s`, '--from': `${from}`, '--to': `${to}` },
+      css: { '--pace': `${pace(rate).toFixed(1)}s`, '--from': `${from}`, '--to': `${to}` },
     });
+  };
   return el(
     'div',
     { key: 'branch', class: 'branch' },

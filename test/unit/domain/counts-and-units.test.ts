@@ -32,3 +32,9 @@ test('Chinese translations spell units of time in one way, after a space', () =>
     /[\d}] ?(ms|s|sec|min|h)(?![\w-])|\/s\b|[\d}] ?(秒钟|分(?![钟片配]))|[\d}](毫秒|秒|分钟|小时)/;
   expect(Object.values(chinese).filter((words) => other.test(words))).toEqual([]);
 });
+
+test('Chinese continues without a space after a unit, and with one after a name', () => {
+  expect(render(text('{0} 在 {1} 后', 'n1', '6.4 s'), (template) => chinese[template] ?? template)).toBe(
+    'n1 在 6.4 秒后',
+  );
+});

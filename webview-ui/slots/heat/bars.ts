@@ -49,7 +49,7 @@ export function paintBars(canvas: HTMLCanvasElement, heat: Heat | undefined, run
     const h = share > 0 ? Math.max(share * (FLOOR - 2), 2) : 1;
     pen.globalAlpha = share > 0 ? (colors.outline ? 1 : 0.5 + 0.3 * share) : 0.35;
     const run = stretchAt(runs, window.first + Math.floor(((bar + 0.5) * window.count) / bars));
-    pen.fillStyle = share > 0 && run ? colors.tint(run.tint) : colors.dim;
+    pen.fillStyle = share > 0 && run?.owner ? colors.tint(run.tint) : colors.dim;
     pen.fillRect(Math.round(bar * step), FLOOR - h, Math.max(Math.floor(step) - 1, 1), h);
   });
 }

@@ -1,7 +1,12 @@
+import type { ClientLocation } from '../connection-code/connection-info';
 import { Failure } from '../failure';
 import type { ProgramImpact } from '../programs/program-impact';
+import type { NodeChange } from '../restart/restart-plan';
+import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Spec } from '../spec';
 import { joinTexts, type Text, text } from '../text';
+import type { Values, WantedSetting } from './settings';
+import type { Goal } from './wanted-spec';
 
 /** A field that is not as wanted. */
 export interface Difference {
@@ -9,13 +14,16 @@ export interface Difference {
   readonly field: string;
   /** For display. Lists all values if the nodes disagree; empty if it is not set. */
   readonly from: string;
+  /** The same as `from` if the change was begun, but not finished. */
   readonly to: string;
   /** False if only a new topology can have the wanted value. */
   readonly inPlace: boolean;
 }
 
 export const describeDifference = ({ field, from, to }: Difference): Text =>
-  text('{0}: {1} → {2}', field, from || text('not set'), to || text('not set'));
+  from === to
+    ? text('{0}: the last change was not finished', field)
+    : text('{0}: {1} → {2}', field, from || text('not set'), to || text('not set'));
 
 /** Only a new topology can be as wanted. Nothing was changed. */
 export class CannotChangeInPlace extends Failure {
@@ -30,6 +38,50 @@ export class CannotChangeInPlace extends Failure {
     });
   }
 }
+
+interface RemoveStep {
+  readonly kind: 'remove';
+  readonly nodes: readonly NodeSnapshot[];
+}
+
+export type SizeStep =
+  | { readonly kind: 'addReplica'; readonly master: NodeSnapshot }
+  | { readonly kind: 'addShard'; readonly replicas: number }
+  | { readonly kind: 'addSentinels'; readonly count: number; readonly quorum: number }
+  | {
+      readonly kind: 'moveSlots';
+      readonly slots: number;
+      readonly masters: number;
+      readonly drained: readonly NodeSnapshot[];
+    }
+  | RemoveStep;
+
+export type ApplyStep =
+  | { readonly kind: 'discardAdditions'; readonly nodes: readonly JoiningNode[] }
+  | { readonly kind: 'finishMigration' }
+  | RemoveStep
+  | { readonly kind: 'restart'; readonly change: NodeChange }
+  | { readonly kind: 'configure' | 'configureSentinels'; readonly values: Values }
+  | { readonly kind: 'announce'; readonly clients: ClientLocation }
+  /** Planned again when its turn comes, because earlier steps may change roles and slots. */
+  | { readonly kind: 'resize'; readonly steps: readonly SizeStep[] };
+
+/** Everything that applying a request will do, as plain data. */
+export interface ApplyPlan {
+  readonly topology: TopologySnapshot;
+  readonly goal: Goal;
+  readonly settings: readonly WantedSetting[];
+  readonly differences: readonly Difference[];
+  readonly steps: readonly ApplyStep[];
+  /** What the user has to accept. */
+  readonly losses: readonly Text[];
+}
+
+export const allSteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
+  steps.flatMap<ApplyStep | SizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
+
+export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
+  differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
 
 /** What was changed, after it was read back from the servers. */
 export interface Applied {

@@ -13,14 +13,22 @@ export interface ApplyRequest {
   readonly omitted: 'default' | 'keep';
 }
 
+/** A request, resolved against a topology. */
+export interface Goal {
+  readonly current: Spec;
+  readonly wanted: Spec;
+  /** Whether the request is about a field. Others stay as they are, even if the nodes disagree about them. */
+  readonly concerns: (field: string) => boolean;
+}
+
 /**
  * Fields that stay as they are even if a file omits them. The default image changes with our releases, and the others may
  * have been decided at creation: by a password that was given, or by what the engine can reach.
  */
 const DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
 
-/** Ports that were taken have been replaced by others, and the name only selects the topology. */
-const NEVER_COMPARED = ['name', 'firstPort', 'firstSentinelPort'];
+/** Ports that were taken have been replaced by others, the name only selects, and a seed is loaded only once. */
+export const NEVER_COMPARED = ['name', 'firstPort', 'firstSentinelPort', 'seeded'];
 
 /** The spec that a request asks for. @throws Failure that says which fields are wrong and why */
 export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
@@ -43,11 +51,30 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
   if (omitted === 'keep' && shape === 'sentinel' && typeof given.sentinels === 'number')
     kept.quorum = quorumFor(current, given.sentinels);
   const fixed = pick((field) => NEVER_COMPARED.includes(field));
-  return specFromFields({ shape, ...kept, ...given, ...fixed }, current.name);
+  const { seed: _loaded, ...changes } = given;
+  const wanted = specFromFields({ shape, ...kept, ...changes, ...fixed }, current.name);
+  return { ...wanted, ...(current.seeded && { seeded: true }) };
 }
 
 /** A quorum that was a majority stays one. Any other stays the same, up to the number of sentinels. */
 function quorumFor(current: Spec, sentinels: number): number {
   const isOwn = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);
   return Math.max(1, isOwn ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
+}
+
+const LAYOUT = [
+  'shape',
+  'replicas',
+  'sentinels',
+  'quorum',
+  'masters',
+  'replicasPerMaster',
+  ...NEVER_COMPARED,
+];
+
+/** A spec on the way to the wanted one: its own shape, sizes and ports, but the wanted settings. */
+export function withSettingsOf(wanted: Spec, spec: Spec): Spec {
+  const settings = Object.entries(wanted).filter(([field]) => field in SHAPE_SCHEMAS[spec.shape].shape);
+  const layout = Object.entries(spec).filter(([field]) => LAYOUT.includes(field));
+  return Object.fromEntries([...settings, ...layout]) as Spec;
 }

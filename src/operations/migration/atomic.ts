@@ -8,6 +8,7 @@ import {
 } from '../../domain/migration/migration-method';
 import { rangesOf } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
+import type { NodeConnection } from '../../redis/connection';
 import { isLoading, ServerError } from '../../redis/reply';
 import { settleAll } from '../wait';
 import type { MigrationContext } from './migrate';
@@ -50,6 +51,22 @@ export async function moveAtomically(
   }
   const jobs = valkeyJobs(nodes, moves).map((job) => carryOut(job, migration));
   return (await settleAll(jobs)).flat();
+}
+
+/**
+ * Whether a node takes part in an atomic migration. Servers carry on when the process that started one is gone.
+ * @throws NoRoute, NoReply
+ */
+export async function isMigratingAtomically(connection: NodeConnection): Promise<boolean> {
+  // A server knows one of these at most, and its error counts as an empty list.
+  const [tasks, jobs] = await connection.batch(
+    [
+      ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'],
+      ['CLUSTER', 'GETSLOTMIGRATIONS'],
+    ],
+    ANSWER_MS,
+  );
+  return [...migrationTasks(tasks), ...slotJobs(jobs, 'EXPORT')].some(({ how }) => how.state === 'running');
 }
 
 async function carryOut(job: AtomicJob, migration: MigrationContext): Promise<CountedMove[]> {

@@ -3,12 +3,14 @@ import type { Engine } from '../../docker/engine';
 import { LABEL } from '../../docker/labels';
 import { removeVolume } from '../../docker/volumes';
 import { assertChecks } from '../../domain/checks';
-import type { NodeRef } from '../../domain/failover/failover-plan';
+import { type NodeRef, nodeRef } from '../../domain/failover/failover-plan';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { refuseLoss } from '../../domain/loss';
 import { monitoredName } from '../../domain/node-health';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
+import { lastCopyLoss } from '../../domain/scaling/last-copy';
 import { planRemoval, type RemovalPlan, type RemovalWay } from '../../domain/scaling/plan-removal';
+import { openSlots } from '../../domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { observedRole, ownSlots, topologyStructure } from '../../domain/topology';
@@ -83,6 +85,57 @@ export async function removeNode(
     await monitor.relistAfterwards();
     await monitor.askAll(topologyId);
   }
+}
+
+/**
+ * Removes several nodes on which nothing depends: sentinels, replicas, and shards without slots. They may be stopped
+ * already. The quorum stays as it is.
+ * @throws Failure, also if one of them is needed after all; Cancelled
+ */
+export async function removeSpareNodes(
+  monitor: EngineMonitor,
+  topologyId: string,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+): Promise<Text[]> {
+  const topology = await fresh(monitor, topologyId);
+  const leaving = topology.nodes.filter(({ id }) => nodeIds.includes(id));
+  const remaining = { ...topology, nodes: topology.nodes.filter((n) => !leaving.includes(n)) };
+  const leavers = leaving.map(nodeRef);
+  const [node] = leavers;
+  if (!node) return [];
+  for (const one of leaving) {
+    const why = whyNeeded(one, topology, remaining);
+    if (why)
+      throw new Failure(text('{0} cannot be removed: {1}', one.name, why), {
+        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      });
+  }
+  try {
+    if (topology.shape === 'cluster')
+      for (const one of leavers)
+        await onceLoaded(operation, () => untilEmptied(monitor, remaining, one, operation.signal));
+    throwIfCancelled(operation.signal);
+    return await depart(monitor, topology, { node, leavers, quorum: undefined }, operation);
+  } catch (error) {
+    throw explained(text('{0} was not removed', leavers.map(({ name }) => name).join(', ')), error);
+  } finally {
+    await monitor.relistAfterwards();
+  }
+}
+
+function whyNeeded(
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+  { nodes: others }: TopologySnapshot,
+): Text | undefined {
+  const silent = others.find((other) => observedRole(other) === undefined);
+  if (silent) return text('{0} is not responding', silent.name);
+  if (openSlots(topology).length > 0) return text('Slots are being migrated, or were left open');
+  if (observedRole(node) === 'master' && (topology.shape !== 'cluster' || ownSlots(node).length > 0))
+    return text('{0} became master', node.name);
+  // The keys of a shard that leaves as a whole have moved with its slots.
+  return others.some(({ shard }) => shard === node.shard) ? lastCopyLoss(topology, node) : undefined;
 }
 
 function refuseLastCopy({ loss }: RemovalPlan, operation: Pick<OperationContext, 'acceptLoss'>): void {
@@ -160,7 +213,7 @@ function onceLoaded(operation: OperationContext, step: () => Promise<void>): Pro
 async function depart(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
-  plan: RemovalPlan,
+  plan: Pick<RemovalPlan, 'node' | 'leavers' | 'quorum'>,
   operation: OperationContext,
 ): Promise<Text[]> {
   const gone = new Set(plan.leavers.map((l) => l.id));

@@ -1,0 +1,113 @@
+import {
+  type Applied,
+  type ApplyPlan,
+  allSteps,
+  changesAnything,
+  describeDifference,
+} from '../domain/apply/apply-plan';
+import type { ApplyRequest } from '../domain/apply/wanted-spec';
+import { deepEqual } from '../domain/deep-equal';
+import { Failure } from '../domain/failure';
+import type { OperationContext } from '../domain/operation-context';
+import type { ProgramImpact } from '../domain/programs/program-impact';
+import type { RestartCheck } from '../domain/restart/restart-plan';
+import type { TopologySnapshot } from '../domain/snapshot';
+import { joinTexts, text } from '../domain/text';
+import { prepareApply } from '../operations/apply/prepare-apply';
+import { runApply } from '../operations/apply/run-apply';
+import { checkRestart } from '../operations/restart/check-restart';
+import type { Application } from './application';
+import { observingPrograms } from './programs';
+import { runOperation } from './run-operation';
+
+/** A plan whose settings and version were tried on temporary servers. */
+export interface CheckedChange {
+  readonly request: ApplyRequest;
+  readonly plan: ApplyPlan;
+  /** Undefined if no node restarts. */
+  readonly checked: RestartCheck | undefined;
+}
+
+/** Plans a change of a running topology. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
+export async function planChange(
+  { monitor }: Application,
+  { id }: TopologySnapshot,
+  request: ApplyRequest,
+  operation: OperationContext,
+): Promise<CheckedChange> {
+  const plan = await prepareApply(monitor, id, request, operation);
+  const restart = plan.steps.find((step) => step.kind === 'restart');
+  return { request, plan, checked: restart && (await checkRestart(monitor, id, restart.change, operation)) };
+}
+
+/** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
+export async function applyChange(
+  app: Application,
+  { request, plan: agreed, checked }: CheckedChange,
+  operation: OperationContext,
+): Promise<Applied> {
+  const { monitor, migrations } = app;
+  const { topology, differences } = agreed;
+  if (!changesAnything(agreed))
+    return {
+      changed: false,
+      differences,
+      summary: text('{0} is already as requested', topology.name),
+      remarks: [],
+      programs: [],
+    };
+  const doing = text('Changing {0}', topology.name);
+  const list = joinTexts(differences.map(describeDifference), '; ');
+  const isResumed = !list || differences.some(({ from, to }) => from === to);
+  const summary = isResumed
+    ? text('Finished the interrupted change of {0}', topology.name)
+    : text('Changed {0} ({1})', topology.name, list);
+  const entry = {
+    nodes: topology.nodes.map(({ id }) => id),
+    gathers: ['making', 'start', 'end', 'removal'] as const,
+    ended: ({ remarks }: Applied) => {
+      const all = joinTexts(remarks, ' ');
+      return { severity: 'good' as const, what: all ? text('{0}. {1}', summary, all) : summary };
+    },
+  };
+  return runOperation(app, topology, { doing, entry }, operation, async (own) => {
+    const plan = await prepareApply(monitor, topology.id, request, own, agreed);
+    if (!isAgreed(plan, agreed))
+      throw new Failure(text('{0} has changed since this was planned', topology.name), {
+        next: text('Nothing was changed.'),
+        remedies: ['retry'],
+      });
+    let programs: readonly ProgramImpact[] = [];
+    const onPrograms = (found: readonly ProgramImpact[]): void => {
+      programs = found;
+      own.onPrograms?.(found);
+    };
+    const options = { monitor, migrations, checked, budgetMs: app.blockBudgetMs() };
+    const slotsMove = differences.some(({ field }) => field === 'masters');
+    const result = await observingPrograms(
+      app,
+      plan.topology,
+      doing,
+      { ...own, onPrograms },
+      () => runApply(options, plan, own),
+      { slotsMove },
+    );
+    return { changed: true, differences, summary, programs, ...result };
+  });
+}
+
+/** Whether a plan has the same goal as the one that the user saw, and restarts and removes no more. */
+function isAgreed(plan: ApplyPlan, agreed: ApplyPlan): boolean {
+  const fields = agreed.differences.map(({ field }) => field);
+  const restarts = ({ steps }: ApplyPlan): boolean => steps.some(({ kind }) => kind === 'restart');
+  const removed = (one: ApplyPlan): number =>
+    allSteps(one).flatMap((step) => (step.kind === 'remove' ? step.nodes : [])).length;
+  // After an interruption, the servers may still be settling, which shows up in other fields.
+  const isResumed = agreed.topology.unfinishedChange !== undefined;
+  return (
+    deepEqual(plan.goal.wanted, agreed.goal.wanted) &&
+    (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
+    (restarts(agreed) || !restarts(plan)) &&
+    removed(plan) <= removed(agreed)
+  );
+}

@@ -1,0 +1,51 @@
+import { type Applied, changesAnything, type Difference } from '../../domain/apply/apply-plan';
+import { planLines, planRemarks } from '../../domain/apply/describe-plan';
+import type { ApplyRequest } from '../../domain/apply/wanted-spec';
+import { NEVER, type OperationContext } from '../../domain/operation-context';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { type Text, text } from '../../domain/text';
+import { compareWithServers } from '../../operations/apply/read-differences';
+import type { Application } from '../application';
+import { applyChange, planChange } from '../apply';
+import type { Proposal } from './proposal';
+
+export interface ApplyProposal extends Proposal<Applied> {
+  readonly differences: readonly Difference[];
+  readonly wanted: Spec;
+  /** False if there is nothing to confirm. */
+  readonly changes: boolean;
+  /** What `run` refuses without `acceptLoss`. These are also the first remarks. */
+  readonly losses: readonly Text[];
+}
+
+/** Plans to make a running topology match a request. @throws CannotChangeInPlace, Failure, Cancelled */
+export async function proposeApply(
+  app: Application,
+  topology: TopologySnapshot,
+  request: ApplyRequest,
+  operation: OperationContext,
+): Promise<ApplyProposal> {
+  const change = await planChange(app, topology, request, operation);
+  const { plan, checked } = change;
+  const changes = changesAnything(plan);
+  return {
+    title: changes ? text('Change {0}?', topology.name) : text('{0} is already as requested', topology.name),
+    remarks: [...plan.losses, ...(checked?.notes ?? []), ...planRemarks(plan)],
+    lines: planLines(plan),
+    differences: plan.differences,
+    wanted: plan.goal.wanted,
+    changes,
+    losses: plan.losses,
+    run: (own) => applyChange(app, change, own),
+  };
+}
+
+/** How a topology differs from a request, also where that cannot be applied. Needs no lock. @throws Failure */
+export const readDifferences = async (
+  { monitor }: Application,
+  { id }: TopologySnapshot,
+  request: ApplyRequest,
+): Promise<Difference[]> => [
+  ...(await compareWithServers(monitor, id, request, { signal: NEVER, step: () => {} })),
+];

@@ -1,0 +1,109 @@
+import { redisConf } from '../create/server-config';
+import { formatBytes } from '../format';
+import { configWords } from '../quoting';
+import type { Memory } from '../room';
+import type { ServerVersion } from '../server-version';
+import type { Spec } from '../spec';
+import { type Text, text } from '../text';
+
+/** Values by the name of their setting, as servers report them. */
+export type Values = ReadonlyMap<string, string>;
+
+/** What a directive would be on a new node. */
+export interface WantedSetting {
+  readonly name: string;
+  /** Its lines in the configuration file; none if it has its default. */
+  readonly lines: readonly string[];
+  /** As CONFIG GET reports it. Undefined if only the file shows it, as with `rename-command`. */
+  readonly value: string | undefined;
+  /** Whether a running server can change it. */
+  readonly isLive: boolean;
+}
+
+/** What a running node has. */
+export interface NodeSettings {
+  readonly name: string;
+  readonly values: Values;
+}
+
+/** The directives that the fields of a topology set on data nodes. */
+export const FIELD_OF_DIRECTIVE: ReadonlyMap<string, string> = new Map([
+  ['maxmemory', 'maxmemoryMb'],
+  ['appendonly', 'persistence'],
+  ['save', 'persistence'],
+  ['cluster-node-timeout', 'nodeTimeoutMs'],
+]);
+
+/** The options of SENTINEL SET, by field. */
+export const SENTINEL_OPTIONS = [
+  ['quorum', 'quorum'],
+  ['downAfterMs', 'down-after-milliseconds'],
+  ['failoverTimeoutMs', 'failover-timeout'],
+  ['parallelSyncs', 'parallel-syncs'],
+] as const;
+
+const directiveOf = (line: string): string => configWords(line)[0]?.toLowerCase() ?? '#';
+
+/** The directives that some lines set, in alphabetical order. */
+export const directivesIn = (lines: readonly string[]): string[] =>
+  [...new Set(lines.map(directiveOf))].filter((name) => !name.startsWith('#')).sort();
+
+export const linesOf = (directive: string, lines: readonly string[]): string[] =>
+  lines.filter((line) => directiveOf(line) === directive);
+
+/** What some lines say about a directive, regardless of spacing and quotes. */
+export const valueIn = (directive: string, lines: readonly string[]): string =>
+  linesOf(directive, lines)
+    .map((line) =>
+      configWords(line)
+        .slice(1)
+        .map((word) => word || '""')
+        .join(' '),
+    )
+    .join(', ');
+
+/** The lines that a new data node would have for some directives. */
+export function settingLines(spec: Spec, server: ServerVersion, directives: readonly string[]): string[] {
+  const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+  const conf = redisConf(spec, spec.firstPort, { password: undefined }, server, timeout);
+  return conf.split('\n').filter((line) => directives.includes(directiveOf(line)));
+}
+
+/** A guess at what a server reports for a directive, which is right for the usual spellings. */
+export function literalSetting(name: string, all: readonly string[]): WantedSetting {
+  const lines = linesOf(name, all);
+  const words = lines
+    .flatMap((line) => configWords(line).slice(1))
+    .join(' ')
+    .trim();
+  const value = words.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
+  return { name, lines, value: name === 'maxmemory' ? value || '0' : value, isLive: true };
+}
+
+export const wantedValue = ({ name, value, lines }: WantedSetting): string => value ?? valueIn(name, lines);
+
+/** The directives whose extra lines were added, changed or removed. */
+export const changedDirectives = ({ extraConfig: from }: Spec, { extraConfig: to }: Spec): string[] =>
+  directivesIn([...from, ...to]).filter((name) => valueIn(name, from) !== valueIn(name, to));
+
+/** Whether one `maxmemory` leaves less room than another; 0 is no limit. */
+export const isTighter = (limit: number, than: number): boolean => limit > 0 && (than === 0 || limit < than);
+
+/** Buffers of clients and replicas come and go, so a server that is this full counts as full. */
+const FULL = 0.95;
+
+/** What a master loses or refuses under new settings; undefined if its data fits, or if it is no worse off. */
+export function memoryLoss(node: string, memory: Memory, wanted: Values): Text | undefined {
+  const limit = Number(wanted.get('maxmemory') ?? memory.limit);
+  const policy = wanted.get('maxmemory-policy') ?? memory.policy;
+  const reach = (name: string): number =>
+    ['noeviction', 'volatile', 'allkeys'].findIndex((kind) => name.startsWith(kind));
+  const isWorse = isTighter(limit, memory.limit) || reach(policy) > reach(memory.policy);
+  if (!isWorse || limit === 0 || memory.used <= limit * FULL) return undefined;
+  const sizes = [node, formatBytes(memory.used), formatBytes(limit)];
+  return policy === 'noeviction'
+    ? text('{0} needs about {1}. With a limit of {2}, it would reject writes.', ...sizes)
+    : text('{0} needs about {1}. With a limit of {2}, it would evict keys ({3}).', ...sizes, policy);
+}
+
+export const AVOID_MEMORY_LOSS: Text = text('Choose a higher memory limit, or delete keys first.');

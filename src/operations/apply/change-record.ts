@@ -1,0 +1,72 @@
+import { writeAppliedRecord } from '../../docker/applied-records';
+import { listTopologyContainers } from '../../docker/containers';
+import { LABEL } from '../../docker/labels';
+import { listTopologyVolumes, removeVolume } from '../../docker/volumes';
+import type { UnfinishedChange } from '../../domain/apply/applied-record';
+import type { ApplyPlan } from '../../domain/apply/apply-plan';
+import type { OperationContext } from '../../domain/operation-context';
+import type { Spec } from '../../domain/spec';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { askedNow } from '../migration/migrate';
+
+/** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */
+export class ChangeRecord {
+  #unfinished: UnfinishedChange;
+
+  constructor(
+    private readonly monitor: EngineMonitor,
+    private readonly plan: ApplyPlan,
+    private readonly operation: OperationContext,
+  ) {
+    const earlier = plan.topology.unfinishedChange;
+    const directives = plan.steps.flatMap((step) => {
+      if (step.kind === 'restart') return step.change.config?.remove ?? [];
+      return step.kind === 'configure' ? [...step.values.keys()] : [];
+    });
+    const fields = [...new Set(plan.differences.map(({ field }) => field))];
+    this.#unfinished = { leaving: [], rebalance: false, restarting: false, ...earlier, fields, directives };
+  }
+
+  /** @param reached fields that all nodes have now */
+  note(progress: Partial<UnfinishedChange>, reached: Partial<Spec> = {}): Promise<void> {
+    this.#unfinished = { ...this.#unfinished, ...progress };
+    return this.#write((spec) => ({ ...spec, ...reached }) as Spec, this.#unfinished);
+  }
+
+  /** Removes the volumes of leaving nodes whose containers are gone. A new node would start with their data. */
+  async removeLeftVolumes(): Promise<void> {
+    const { leaving } = this.#unfinished;
+    if (leaving.length === 0) return;
+    const engine = await this.monitor.connect();
+    const used = (await listTopologyContainers(engine)).map(({ facts }) => facts.volumeName);
+    for (const { name, labels } of await listTopologyVolumes(engine)) {
+      if (labels[LABEL.topology] !== this.plan.topology.id || !leaving.includes(name) || used.includes(name))
+        continue;
+      await this.operation.proveLock?.();
+      await removeVolume(engine, name);
+    }
+  }
+
+  /** For a change that has left no trace. */
+  withdraw(): Promise<void> {
+    return this.#write((spec) => spec, this.plan.topology.unfinishedChange);
+  }
+
+  finish(): Promise<void> {
+    const { wanted } = this.plan.goal;
+    // The first sentinels of a topology get the ports that are free.
+    const ports = (spec: Spec): object =>
+      spec.shape === 'sentinel' ? { firstSentinelPort: spec.firstSentinelPort } : {};
+    return this.#write((spec) => ({ ...wanted, ...ports(spec) }), undefined);
+  }
+
+  async #write(update: (spec: Spec) => Spec, unfinished: UnfinishedChange | undefined): Promise<void> {
+    const { monitor, plan, operation } = this;
+    const topology = await askedNow(monitor, plan.topology.id);
+    const spec = update(topology.spec ?? plan.goal.current);
+    const nodes = topology.nodes.map(({ name }) => name);
+    await operation.proveLock?.();
+    await writeAppliedRecord(await monitor.connect(), topology, { spec, nodes, unfinished });
+    await monitor.relist();
+  }
+}

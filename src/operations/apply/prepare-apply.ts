@@ -1,0 +1,71 @@
+import type { ApplyPlan } from '../../domain/apply/apply-plan';
+import { concernedDirectives, planApply, reachableGoal } from '../../domain/apply/plan-apply';
+import type { ApplyRequest } from '../../domain/apply/wanted-spec';
+import { deepEqual } from '../../domain/deep-equal';
+import type { OperationContext } from '../../domain/operation-context';
+import { openSlots, slotOwners } from '../../domain/slots/slot-owners';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { isMigratingAtomically } from '../migration/atomic';
+import { askedNow } from '../migration/migrate';
+import { remainingNodes } from '../node-handle';
+import { COPY_DATA_MS } from '../scaling/join-cluster';
+import { NotYet, waitUntil } from '../wait';
+import { readRunning } from './read-running';
+import { trySettings } from './try-settings';
+
+/**
+ * Asks the servers what they have, and plans a request. Changes nothing.
+ * @param earlier a plan whose settings need not be tried again if they are the same
+ * @throws CannotChangeInPlace, Failure, Cancelled
+ */
+export async function prepareApply(
+  monitor: EngineMonitor,
+  topologyId: string,
+  request: ApplyRequest,
+  operation: OperationContext,
+  earlier?: ApplyPlan,
+): Promise<ApplyPlan> {
+  await monitor.relist();
+  const asked = await askedNow(monitor, topologyId);
+  const topology = asked.unfinishedChange?.rebalance
+    ? await onceSlotsRest(monitor, topologyId, operation)
+    : asked;
+  const goal = reachableGoal(topology, request);
+  const directives = concernedDirectives(topology, goal);
+  const isTried =
+    earlier &&
+    deepEqual([earlier.goal.wanted, earlier.settings.map(({ name }) => name)], [goal.wanted, directives]);
+  const settings = isTried
+    ? earlier.settings
+    : await trySettings(monitor, topology, goal.wanted, directives, operation);
+  return planApply(await readRunning(monitor, topology, settings), goal, settings);
+}
+
+/** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
+export function onceSlotsRest(
+  monitor: EngineMonitor,
+  topologyId: string,
+  { signal, step }: OperationContext,
+): Promise<TopologySnapshot> {
+  const what = text('Waiting for the servers to finish moving slots');
+  const look = async (): Promise<TopologySnapshot | NotYet> => {
+    for (const { name, role, connection } of await remainingNodes(
+      monitor,
+      await askedNow(monitor, topologyId),
+    ))
+      if (role === 'master' && (await isMigratingAtomically(connection)))
+        return new NotYet(`${name} is migrating slots`);
+    const topology = await askedNow(monitor, topologyId);
+    // Open slots do not settle by themselves.
+    const isSpreading = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
+    return isSpreading ? new NotYet('the nodes disagree about the owners of slots') : topology;
+  };
+  const lookAndTell = async (): Promise<TopologySnapshot | NotYet> => {
+    const found = await look();
+    if (found instanceof NotYet) step(what);
+    return found;
+  };
+  return waitUntil(what, lookAndTell, { signal, timeoutMs: COPY_DATA_MS, everyMs: 250 });
+}

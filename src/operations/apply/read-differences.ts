@@ -1,0 +1,48 @@
+import type { Difference } from '../../domain/apply/apply-plan';
+import { differencesFrom, goalOf } from '../../domain/apply/differences';
+import { concernedDirectives, planApply } from '../../domain/apply/plan-apply';
+import { changedDirectives, literalSetting, settingLines, wantedValue } from '../../domain/apply/settings';
+import type { ApplyRequest } from '../../domain/apply/wanted-spec';
+import type { OperationContext } from '../../domain/operation-context';
+import { parseServerVersion } from '../../domain/server-version';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { askedNow } from '../migration/migrate';
+import { readRunning } from './read-running';
+import { trySettings } from './try-settings';
+
+/**
+ * The differences that a plan would have, including those that cannot be applied. Nodes that do not respond are judged by
+ * the topology's spec.
+ * @throws Failure, Cancelled
+ */
+export async function compareWithServers(
+  monitor: EngineMonitor,
+  topologyId: string,
+  request: ApplyRequest,
+  operation: OperationContext,
+): Promise<readonly Difference[]> {
+  const topology = await askedNow(monitor, topologyId);
+  const goal = goalOf(topology, request);
+  const [facts] = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
+  const server = facts && parseServerVersion(`${facts.product} server v=${facts.version}`);
+  if (!server || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
+    return differencesFrom(topology, goal);
+  // Edited lines differ anyway, and may need another image.
+  const edited = [
+    ...changedDirectives(goal.current, goal.wanted),
+    ...(topology.unfinishedChange?.directives ?? []),
+  ];
+  const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
+  const lines = settingLines(goal.current, server, directives);
+  const literal = directives.map((name) => literalSetting(name, lines));
+  const running = await readRunning(monitor, topology, literal);
+  // Starting a server takes a second, so that is only done if a value may just be spelled differently.
+  if (
+    literal.every((setting) =>
+      running.data.every(({ values }) => values.get(setting.name) === wantedValue(setting)),
+    )
+  )
+    return planApply(running, goal, literal).differences;
+  const settings = await trySettings(monitor, topology, goal.current, directives, operation);
+  return planApply(await readRunning(monitor, topology, settings), goal, settings).differences;
+}

@@ -1,0 +1,70 @@
+import { readFile } from '../../docker/files';
+import type { Running } from '../../domain/apply/plan-apply';
+import { withoutReleased } from '../../domain/apply/plan-size';
+import { type NodeSettings, type Values, valueIn, type WantedSetting } from '../../domain/apply/settings';
+import { DATA_CONF } from '../../domain/create/plan-topology';
+import { monitoredName } from '../../domain/node-health';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import type { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
+import { explained, isData, type NodeHandle, remainingNodes } from '../node-handle';
+import { readMemory } from '../read-memory';
+import { settleAll } from '../wait';
+
+/** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
+export async function readConfig(connection: NodeConnection, names: readonly string[]): Promise<Values> {
+  if (names.length === 0) return new Map();
+  const replies = await connection.batch(names.map((name) => ['CONFIG', 'GET', name]));
+  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  return new Map(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+}
+
+/** @throws NoRoute, NoReply, ServerError */
+export const readMonitorOptions = async (connection: NodeConnection, masterName: string): Promise<Values> =>
+  fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName])) ?? new Map();
+
+/** Reads what the responding nodes have for these settings. @throws Failure */
+export async function readRunning(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  settings: readonly WantedSetting[],
+): Promise<Running> {
+  const engine = await monitor.connect();
+  const nodes = await remainingNodes(monitor, withoutReleased(topology));
+  const names = settings.map(({ name }) => name);
+  const unreported = settings.filter(({ value }) => value === undefined);
+  const ofData = async ({ name, connection, containerId }: NodeHandle): Promise<NodeSettings> => {
+    const values = new Map(await readConfig(connection, names));
+    const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
+    for (const setting of unreported)
+      values.set(setting.name, valueIn(setting.name, String(file ?? '').split('\n')));
+    return { name, values };
+  };
+  const ofSentinel = async ({ name, connection }: NodeHandle): Promise<NodeSettings> => ({
+    name,
+    values: await readMonitorOptions(connection, monitoredName(topology)),
+  });
+  const ask = <T>(some: readonly NodeHandle[], read: (node: NodeHandle) => Promise<T>): Promise<T[]> =>
+    settleAll(
+      some.map((node) =>
+        read(node).catch((error: unknown) => {
+          throw explained(text('The settings of {0} could not be read', node.name), error);
+        }),
+      ),
+    );
+  const masters = nodes.filter(({ role }) => role === 'master');
+  return {
+    topology,
+    data: await ask(nodes.filter(isData), ofData),
+    sentinels: await ask(
+      nodes.filter((node) => !isData(node)),
+      ofSentinel,
+    ),
+    memory: new Map(
+      await ask(masters, async ({ name, connection }) => [name, await readMemory(connection)] as const),
+    ),
+  };
+}

@@ -1,0 +1,222 @@
+import {
+  type ApplyPlan,
+  type ApplyStep,
+  describeDifference,
+  type SizeStep,
+} from '../../domain/apply/apply-plan';
+import { planLines } from '../../domain/apply/describe-plan';
+import { demandSteady, planApply } from '../../domain/apply/plan-apply';
+import { planShares, planSize, releasedNodes, withoutReleased } from '../../domain/apply/plan-size';
+import { AVOID_MEMORY_LOSS } from '../../domain/apply/settings';
+import { withSettingsOf } from '../../domain/apply/wanted-spec';
+import { assertChecks } from '../../domain/checks';
+import { specToRepeat } from '../../domain/current-spec';
+import { Cancelled, Failure, throwIfCancelled } from '../../domain/failure';
+import { LossRefused, refuseLoss } from '../../domain/loss';
+import type { MigrationResult } from '../../domain/migration/migration-progress';
+import { slotsByMaster } from '../../domain/migration/moves';
+import { monitoredName } from '../../domain/node-health';
+import type { OperationContext } from '../../domain/operation-context';
+import type { RestartCheck } from '../../domain/restart/restart-plan';
+import type { AdditionRequest } from '../../domain/scaling/plan-addition';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { masterNameOf } from '../../domain/spec';
+import { render, type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { announceFor } from '../announce-endpoints';
+import { PROOF_MS } from '../create/create-topology';
+import { finishMigration } from '../migration/close-migration';
+import { askedNow } from '../migration/migrate';
+import { moveSlots } from '../migration/move-slots';
+import type { Migrations } from '../migration/running-migrations';
+import { explained, isData, type NodeHandle, remainingNodes } from '../node-handle';
+import { rollingRestart } from '../restart/rolling-restart';
+import { addNodes, prepareAddition, removeAddition } from '../scaling/add-nodes';
+import { removeSpareNodes } from '../scaling/remove-node';
+import { checkTopology } from '../verify/verify-topology';
+import { ChangeRecord } from './change-record';
+import { configureDataNodes, configureSentinels, SettingsRestored } from './change-settings';
+import { onceSlotsRest } from './prepare-apply';
+import { readRunning } from './read-running';
+
+interface ApplyOptions {
+  readonly monitor: EngineMonitor;
+  readonly migrations: Migrations;
+  /** Limit for moving slots; see moveSlots. */
+  readonly budgetMs: number;
+  /** Of the plan's restart, if it has one. */
+  readonly checked: RestartCheck | undefined;
+}
+
+interface Run extends ApplyOptions {
+  readonly plan: ApplyPlan;
+  readonly record: ChangeRecord;
+  readonly operation: OperationContext;
+  backup?: string | undefined;
+}
+
+/**
+ * Carries out a plan, and reads the result back. Wherever it stops, the next plan for the same request has the rest.
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function runApply(
+  options: ApplyOptions,
+  plan: ApplyPlan,
+  operation: OperationContext,
+): Promise<{ remarks: Text[]; backup: string | undefined }> {
+  refuseLoss(operation, plan.losses, AVOID_MEMORY_LOSS);
+  throwIfCancelled(operation.signal);
+  const record = new ChangeRecord(options.monitor, plan, operation);
+  const run: Run = { ...options, plan, record, operation };
+  const remarks: Text[] = [];
+  await record.note({});
+  await record.removeLeftVolumes();
+  for (const step of plan.steps) {
+    try {
+      remarks.push(...(await carryOut(run, step)));
+    } catch (error) {
+      const isUndone =
+        error instanceof SettingsRestored || (error instanceof LossRefused && step.kind === 'configure');
+      if (isUndone && step === plan.steps[0]) await record.withdraw();
+      throw explained(text('{0} was only partly changed', plan.topology.name), error);
+    }
+  }
+  await readBack(run);
+  await record.finish();
+  return { remarks, backup: run.backup };
+}
+
+/** @returns remarks */
+async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly Text[]> {
+  const { monitor, migrations, budgetMs, plan, record, operation } = run;
+  const { id } = plan.topology;
+  throwIfCancelled(operation.signal);
+  switch (step.kind) {
+    case 'discardAdditions':
+      for (const addition of new Set(step.nodes.map((node) => node.addition)))
+        await removeAddition(monitor, plan.topology, addition, operation);
+      await monitor.relist();
+      return [];
+    case 'finishMigration':
+      return remarksOf(await finishMigration(monitor, migrations, id, operation, budgetMs));
+    case 'restart': {
+      await record.note({ restarting: true, image: step.change.image });
+      const { backup, notes } = await rollingRestart(monitor, id, step.change, operation, run.checked);
+      run.backup = backup?.name;
+      await record.note({ restarting: false, image: undefined }, { image: plan.goal.wanted.image });
+      return notes;
+    }
+    case 'configure':
+      return configureDataNodes((await allNodes(run)).filter(isData), step.values, operation);
+    case 'configureSentinels': {
+      const sentinels = (await allNodes(run)).filter((node) => !isData(node));
+      await configureSentinels(sentinels, monitoredName(plan.topology), step.values, operation);
+      return [];
+    }
+    case 'announce':
+      await operation.proveLock?.();
+      await announceFor(monitor, id, step.clients, operation);
+      return [];
+    case 'resize':
+      return resize(run);
+    case 'addReplica':
+      return add(run, { kind: 'replica', of: step.master.id });
+    case 'addShard':
+      return add(run, { kind: 'shard', replicas: step.replicas });
+    case 'addSentinels':
+      return add(run, { kind: 'sentinels', count: step.count, quorum: step.quorum });
+    case 'moveSlots': {
+      // Emptied masters become replicas of others, and then nothing else shows that they were to leave.
+      await record.note({ leaving: volumesOf(step.drained) });
+      const shares = planShares(slotsByMaster(await onceSlotsRest(monitor, id, operation)), step.drained);
+      if (shares.kind === 'cannot') throw new Failure(shares.why);
+      if (shares.kind === 'nothing') return [];
+      return remarksOf(await moveSlots(monitor, migrations, id, shares.moves, { budgetMs }, operation));
+    }
+    case 'remove':
+      return remove(run, step.nodes);
+  }
+}
+
+async function resize(run: Run): Promise<Text[]> {
+  const topology = await askedNow(run.monitor, run.plan.topology.id);
+  demandSteady(topology);
+  // Finishing a migration may have emptied another shard.
+  const released = releasedNodes(topology);
+  if (released.length > 0) return [...(await remove(run, released)), ...(await resize(run))];
+  const steps = planSize(topology, run.plan.goal);
+  await run.record.note({ leaving: [], rebalance: steps.some(({ kind }) => kind === 'moveSlots') });
+  const remarks: Text[] = [];
+  for (const step of steps) remarks.push(...(await carryOut(run, step)));
+  return remarks;
+}
+
+async function add({ monitor, plan, operation }: Run, request: AdditionRequest): Promise<Text[]> {
+  const addition = await prepareAddition(monitor, plan.topology.id, request);
+  // The topology has the old spec until the end, but new nodes start with the new settings.
+  const spec = withSettingsOf(plan.goal.wanted, addition.spec);
+  return addNodes(monitor, { ...addition, spec }, operation);
+}
+
+async function remove(
+  { monitor, plan, record, operation }: Run,
+  nodes: readonly NodeSnapshot[],
+): Promise<Text[]> {
+  const { id } = plan.topology;
+  const volumes = volumesOf(nodes);
+  const others = (monitor.store.get(id)?.unfinishedChange?.leaving ?? []).filter(
+    (name) => !volumes.includes(name),
+  );
+  await record.note({ leaving: [...others, ...volumes] });
+  const remarks = await removeSpareNodes(
+    monitor,
+    id,
+    nodes.map((node) => node.id),
+    operation,
+  );
+  await record.note({ leaving: others });
+  return remarks;
+}
+
+const volumesOf = (nodes: readonly NodeSnapshot[]): string[] =>
+  nodes.flatMap(({ container }) => container.volumeName ?? []);
+
+function remarksOf({ outcome, remarks }: MigrationResult): readonly Text[] {
+  if (outcome === 'cancelled') throw new Cancelled();
+  return remarks;
+}
+
+/** With the roles that they have now. @throws Failure unless all respond */
+async function allNodes({ monitor, plan }: Run): Promise<NodeHandle[]> {
+  const topology = await askedNow(monitor, plan.topology.id);
+  demandSteady(topology);
+  return remainingNodes(monitor, withoutReleased(topology));
+}
+
+/** The change is complete if the topology works, and planning it again finds nothing to do. @throws Failure */
+async function readBack(run: Run): Promise<void> {
+  const { monitor, operation } = run;
+  const {
+    topology: { id, name },
+    goal,
+    settings,
+  } = run.plan;
+  operation.step(text('Checking {0}', name));
+  const whole = { shape: goal.wanted.shape, name: masterNameOf(goal.wanted) };
+  // Without test writes, which the new settings may rule out.
+  assertChecks(await checkTopology(whole, await allNodes(run), PROOF_MS, operation.signal, false));
+  const topology = { ...(await askedNow(monitor, id)), spec: goal.wanted, unfinishedChange: undefined };
+  demandSteady(topology);
+  const rest = planApply(
+    await readRunning(monitor, topology, settings),
+    { ...goal, current: specToRepeat(topology) },
+    settings,
+  );
+  const left = rest.differences.length > 0 ? rest.differences.map(describeDifference) : planLines(rest);
+  if (left.length > 0)
+    throw new Failure(text('{0} was only partly changed', name), {
+      why: left.map((line) => render(line)).join('; '),
+      next: text('Something else may have changed it meanwhile. Apply again.'),
+      remedies: ['retry', 'showLog'],
+    });
+}

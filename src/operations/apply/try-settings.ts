@@ -1,0 +1,64 @@
+import { linesOf, settingLines, valueIn, type WantedSetting } from '../../domain/apply/settings';
+import { dataAuthLines } from '../../domain/create/server-config';
+import type { OperationContext } from '../../domain/operation-context';
+import { isDataNode } from '../../domain/restart/restart-plan';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import type { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
+import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { explained } from '../node-handle';
+import { OVERRIDDEN, withTrialServer } from '../restart/trial-server';
+import { readConfig } from './read-running';
+
+/**
+ * Starts a temporary server with a spec's lines for some directives. It knows what no table of ours could for every
+ * version: which values are valid, how they are reported, what the defaults are, and what can change at run time.
+ * @throws Failure with the server's words if it rejects a line; Cancelled
+ */
+export async function trySettings(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  spec: Spec,
+  directives: readonly string[],
+  operation: OperationContext,
+): Promise<WantedSetting[]> {
+  const node = topology.nodes.find(isDataNode);
+  if (!node || directives.length === 0) return [];
+  const { image } = spec;
+  const { signal } = operation;
+  const engine = await monitor.connect();
+  await fetchImage(engine, image, operation);
+  operation.step(text('Trying the settings on a temporary server'));
+  const server = await serverVersionOf(engine, image, signal);
+  const lines = settingLines(spec, server, directives);
+  const conf = [
+    (await serverStartOf(engine, image, signal)).moduleConf,
+    ...dataAuthLines(spec, await monitor.credentials.secretsOf(topology.id), server),
+    ...lines,
+  ].join('\n');
+  const trial = { topology, node, image, config: { conf, nodesConf: undefined } };
+  return withTrialServer(monitor, trial, signal, async ({ connection }) => {
+    const settings: WantedSetting[] = [];
+    for (const name of directives) settings.push(await examine(connection, name, linesOf(name, lines)));
+    return settings;
+  }).catch((error: unknown) => {
+    throw explained(text('The change could not be tried, so no node was changed'), error);
+  });
+}
+
+async function examine(
+  connection: NodeConnection,
+  name: string,
+  lines: readonly string[],
+): Promise<WantedSetting> {
+  // A temporary server has its own value of these, of which only the log level is harmless to change.
+  if (name === 'loglevel')
+    await connection.run(['CONFIG', 'SET', name, valueIn(name, lines.slice(-1)) || 'notice']);
+  else if (OVERRIDDEN.includes(name)) return { name, lines, value: undefined, isLive: false };
+  const value = (await readConfig(connection, [name])).get(name);
+  const [reply] = value === undefined ? [] : await connection.batch([['CONFIG', 'SET', name, value]]);
+  return { name, lines, value, isLive: value !== undefined && !(reply instanceof ServerError) };
+}

@@ -1,0 +1,180 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { applicationOn, type ClosableApplication } from '../../../src/app/application';
+import { diagnoseTopology } from '../../../src/app/diagnose';
+import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../../src/app/exercise';
+import { actOnNodes } from '../../../src/app/node-actions';
+import { repairTopology, verifyTopology } from '../../../src/app/repair';
+import { currentStep, STEPS } from '../../../src/domain/exercise/progress';
+import { LossRefused } from '../../../src/domain/loss';
+import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import type { Shape } from '../../../src/domain/spec';
+import { render } from '../../../src/domain/text';
+import { masterOf, observedRole, ownSlots } from '../../../src/domain/topology';
+import { seriousIn } from '../../../src/domain/topology-health';
+import { choosePorts } from '../../../src/operations/create/create-topology';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { nextPorts } from '../../lab/port-blocks';
+import { uniqueName } from '../../lab/run-record';
+import { cli } from '../cli/command-line';
+import { Bed, lookAt, node, work } from '../create/bed';
+
+let bed: Bed;
+let app: ClosableApplication;
+let id: string;
+
+function openWindow(): void {
+  bed = new Bed();
+  app = applicationOn(bed.monitor, 'a window', '1.0.0');
+}
+
+async function reopenWindow(): Promise<void> {
+  await app.close();
+  openWindow();
+  await lookAt(bed.monitor, id);
+}
+
+beforeEach(openWindow);
+afterEach(async () => {
+  await reopenWindow();
+  await removeByLabel(await bed.engine(), id);
+  expect(await bed.leftovers(id)).toEqual([]);
+  await app.close();
+});
+
+async function begin(shape: Shape, image = 'redis:8.0'): Promise<void> {
+  const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), image), ...nextPorts() };
+  id = await startExercise(app, await choosePorts(await bed.engine(), spec), work());
+  await lookAt(bed.monitor, id);
+}
+
+const at = (index: number): NodeSnapshot => node(bed.get(id), (one) => one.index === index);
+const address = (index: number): string => `${at(index).container.ip} ${at(index).port}`;
+const type = (index: number, line: string): Promise<unknown> => bed.run(at(index), ...line.split(' '));
+const doStep = (acceptLoss = false): Promise<void> =>
+  doExerciseStep(app, bed.get(id), { ...work(), acceptLoss });
+
+/** The health level, followed by the problems. */
+async function verdict(): Promise<string[]> {
+  await lookAt(bed.monitor, id);
+  const { health, findings } = await diagnoseTopology(app, id);
+  return [health.level, ...seriousIn(findings).map(({ what }) => render(what))];
+}
+
+test.each([
+  ['replication', 'redis:8.6'],
+  ['sentinel', 'redis:8.6'],
+  ['cluster', 'redis:7.0'],
+  ['cluster', 'valkey/valkey:9.1'],
+] as const)(
+  'Do It for Me builds a working %s topology on %s, with a new window for each step',
+  async (shape, image) => {
+    await begin(shape, image);
+    for (const step of STEPS[shape]) {
+      expect(currentStep(bed.get(id))).toBe(step);
+      // The stopped master is worth a warning.
+      await expect.poll(verdict, { message: step }).toEqual([step === 'rejoin' ? 'warning' : 'pending']);
+      await doStep();
+      await reopenWindow();
+    }
+    await expect.poll(verdict).toEqual(['ok']);
+    const checks = await verifyTopology(app, bed.get(id), true, work());
+    expect(checks.filter(({ outcome }) => outcome === 'failed')).toEqual([]);
+    expect(observedRole(at(0))).toBe(shape === 'sentinel' ? 'replica' : 'master');
+    await expect(doStep()).rejects.toThrow('has no exercise step left');
+  },
+);
+
+test('status names the step without calling it healthy, until the exercise is ended', async () => {
+  await begin('replication');
+  const during = await cli('status', bed.get(id).name);
+  expect(during.code).toBe(1);
+  expect(during.stdout).toContain('Exercise, step 1 of 3');
+  expect(during.stdout).not.toContain('claim to be master');
+  await endExercise(app, bed.get(id));
+  expect((await cli('status', bed.get(id).name)).stdout).toContain('3 nodes claim to be master');
+});
+
+test('Do It for Me keeps the learner’s master, and asks before it discards keys', async () => {
+  await begin('replication');
+  await type(0, 'SET mine 1');
+  await type(1, `REPLICAOF ${address(2)}`);
+  await bed.see(id, 'the first tick', 20_000, (now) => currentStep(now) === 'secondReplica');
+  await expect(doStep()).rejects.toThrow(LossRefused);
+  expect(await type(0, 'GET mine')).toBe('1');
+  await doStep(true);
+  expect(masterOf(at(0), bed.get(id))?.index).toBe(2);
+});
+
+test('an exercise can be finished after a restart has undone its first steps', async () => {
+  await begin('replication');
+  await doStep();
+  await doStep();
+  const topology = bed.get(id);
+  await actOnNodes(
+    app,
+    'stop',
+    topology.nodes.map((node) => ({ node, topology })),
+    work(),
+  );
+  await reopenWindow();
+  expect(currentStep(bed.get(id))).toBe('write');
+  await doStep();
+  expect(await type(2, 'GET greeting')).toBe('hello');
+});
+
+test('a loopback address is explained, and its repair ticks the step', async () => {
+  await begin('replication');
+  await type(1, `REPLICAOF 127.0.0.1 ${at(0).port}`);
+  expect(await verdict()).toEqual(['error', expect.stringContaining('replicates the loopback address')]);
+  expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);
+  expect(currentStep(bed.get(id))).toBe('secondReplica');
+});
+
+test('Do It for Me corrects a mistyped name, a wrong master and an impossible quorum', async () => {
+  await begin('sentinel');
+  await doStep();
+  await type(3, `SENTINEL MONITOR mymastr ${address(0)} 2`);
+  expect(await verdict()).toEqual([
+    'error',
+    'sentinel-1 monitors under the name “mymastr” instead of “mymaster”',
+  ]);
+  await type(4, `SENTINEL MONITOR mymaster ${address(1)} 2`);
+  await type(5, `SENTINEL MONITOR mymaster ${address(0)} 5`);
+  await doStep();
+  expect(currentStep(bed.get(id))).toBe('timeouts');
+  expect(await verdict()).toEqual(['pending']);
+});
+
+test('slots may come before replicas, and a gap is a mistake only once every master has slots', async () => {
+  await begin('cluster');
+  await doStep();
+  await type(5, 'CLUSTER ADDSLOTSRANGE 0 5000');
+  await doStep();
+  await type(0, 'CLUSTER ADDSLOTSRANGE 5461 10922');
+  await expect.poll(verdict).toEqual(['pending']);
+  await type(2, 'CLUSTER ADDSLOTSRANGE 10923 16383');
+  await expect.poll(verdict).toEqual(['error', '460 slots are unassigned: 5001–5460']);
+  await doStep();
+  expect(ownSlots(at(5))).toEqual([[0, 5460]]);
+});
+
+test('after REPLICAOF NO ONE on the only replica, the finding has the command, and a repair unless keys would be lost', async () => {
+  ({ id } = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 1 })));
+  await type(0, 'SET shared 1');
+  await type(0, 'WAIT 1 1000');
+  await type(1, 'REPLICAOF NO ONE');
+  await lookAt(bed.monitor, id);
+  const { findings } = await diagnoseTopology(app, id);
+  expect(seriousIn(findings).map(({ why }) => render(why))).toEqual([
+    expect.stringContaining(`“REPLICAOF ${address(0)}” on ${at(1).name}`),
+  ]);
+  expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);
+
+  await type(1, 'REPLICAOF NO ONE');
+  await type(1, 'SET shared 2');
+  await lookAt(bed.monitor, id);
+  expect((await diagnoseTopology(app, id)).findings[0]).toMatchObject({
+    rule: 'two-masters',
+    remedy: { kind: 'advice' },
+  });
+});

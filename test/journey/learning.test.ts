@@ -1,0 +1,184 @@
+import type { Locator } from 'playwright-core';
+import { expect } from 'vitest';
+import type { NodeSnapshot } from '../../src/domain/snapshot';
+import { observedRole } from '../../src/domain/topology';
+import { Dashboard } from './dashboard';
+import { journey, type Traveller } from './journey';
+import { readableTerminal, seeTerminal } from './text';
+import { rowsOf, seeRow } from './tree';
+
+const NAME = 'learn';
+const settings = { ...readableTerminal, 'redisTopologyLab.defaultImage': 'redis:8.0' };
+
+/** Someone who works through an exercise in the dashboard and its terminals. */
+class Learner {
+  private constructor(
+    private readonly me: Traveller,
+    private readonly nodes: readonly NodeSnapshot[],
+    public dashboard: Dashboard,
+  ) {}
+
+  static async start(me: Traveller, exercise: RegExp): Promise<Learner> {
+    const { workbench, ground } = me;
+    await ground.claim(NAME);
+    await workbench.runCommand('Redis Topologies: Start Exercise…');
+    await workbench.quickInput.choose(exercise);
+    const dashboard = await Dashboard.shown(workbench, NAME);
+    await seeRow(workbench, NAME, 'Exercise, step 1');
+    return new Learner(me, (await ground.look(NAME)).nodes, dashboard);
+  }
+
+  node(index: number): NodeSnapshot {
+    const node = this.nodes[index];
+    if (!node) throw new Error(`no node ${index}`);
+    return node;
+  }
+
+  part(selector: string, says = ''): Locator {
+    return this.dashboard.frame.locator(`.exercise ${selector}`).filter({ hasText: says });
+  }
+
+  /** Reads a node's address from the step, in the form that commands take. */
+  async address(index: number): Promise<string> {
+    return String(
+      await this.part('.terminals li', this.node(index).name).locator('.mono').textContent(),
+    ).replace(':', ' ');
+  }
+
+  async type(index: number, ...lines: string[]): Promise<void> {
+    const { workbench } = this.me;
+    const { name, port } = this.node(index);
+    await this.part('button', name).click();
+    await seeTerminal(workbench, `127.0.0.1:${port}>`);
+    await workbench.terminal().click();
+    for (const line of lines) await this.typeMore(line);
+  }
+
+  /** Types into the terminal that has the focus. */
+  async typeMore(line: string): Promise<void> {
+    const { workbench } = this.me;
+    // redis-cli discards what is typed before its prompt.
+    const rows = workbench.terminal().locator('.xterm-rows');
+    await expect.poll(() => rows.textContent(), { timeout: 30_000 }).toMatch(/\d>\s*$/);
+    await workbench.page.keyboard.type(line);
+    await expect.poll(() => rows.textContent(), { timeout: 30_000 }).not.toMatch(/\d>\s*$/);
+    await workbench.page.keyboard.press('Enter');
+  }
+
+  reach(step: string): Promise<void> {
+    return this.part('[aria-current] .goal', step).waitFor();
+  }
+
+  async seeMistake(words: string): Promise<void> {
+    await this.part('.mistake', words).waitFor();
+    await this.me.picture('mistake');
+  }
+
+  async finish(): Promise<void> {
+    await this.part('button', 'Save Report…').waitFor();
+    await seeRow(this.me.workbench, NAME, 'healthy');
+    await this.me.picture('finished');
+  }
+}
+
+journey(
+  'the replication exercise, with 127.0.0.1 as the master’s address',
+  'learn-replication',
+  async (me) => {
+    const { workbench } = me;
+    const learner = await Learner.start(me, /Replication/);
+    await me.picture('start');
+    await learner.type(1, `REPLICAOF 127.0.0.1 ${learner.node(0).port}`);
+    await learner.seeMistake('replicates the loopback address');
+    await learner.typeMore(`REPLICAOF ${await learner.address(0)}`);
+    await learner.reach('Connect a second replica');
+    await learner.dashboard.drawn(learner.node(1).name, 'replica of').waitFor();
+    await learner.part('button', 'Do It for Me').click();
+    await learner.reach('Verify that writes are copied');
+    await learner.type(0, 'SET course redis');
+    await learner.finish();
+    expect(await me.ground.run(learner.node(2), 'GET', 'course')).toBe('redis');
+    await learner.part('button', 'Save Report…').click();
+    await workbench.quickInput.step(/Report/);
+  },
+  { settings, tags: ['core'] },
+);
+
+journey(
+  'the Sentinel exercise, with a mistyped master name and a reload',
+  'learn-sentinel',
+  async (me) => {
+    const { workbench, ground } = me;
+    const learner = await Learner.start(me, /Sentinel/);
+    await me.picture('start');
+    const master = await learner.address(0);
+    for (const i of [1, 2]) await learner.type(i, `SLAVEOF ${master}`);
+    await learner.reach('Monitor the master');
+    await learner.type(3, `SENTINEL MONITOR master ${master} 2`);
+    await learner.seeMistake('sentinel-1 monitors under the name “master” instead of “mymaster”');
+    await learner.typeMore('SENTINEL REMOVE master');
+    await learner.typeMore(`SENTINEL MONITOR mymaster ${master} 2`);
+    for (const i of [4, 5]) await learner.type(i, `SENTINEL MONITOR mymaster ${master} 2`);
+    await learner.reach('Detect failures sooner');
+    for (const i of [3, 4, 5])
+      await learner.type(i, 'SENTINEL SET mymaster down-after-milliseconds 5000 failover-timeout 10000');
+    await learner.reach('Cause a failover');
+    await learner.type(0, 'SHUTDOWN');
+    await learner.reach('Bring the old master back');
+    await me.picture('failed-over');
+
+    // With a node stopped, the servers alone no longer show that the first step was done.
+    await Promise.all([
+      workbench.page.waitForEvent('load'),
+      workbench.runCommand('Developer: Reload Window'),
+    ]);
+    await workbench.openContainer('Redis Topologies');
+    learner.dashboard = await Dashboard.shown(workbench, NAME);
+    await learner.reach('Bring the old master back');
+    await learner.dashboard.button(`Start ${learner.node(0).name}`).click();
+    await learner.reach('Verify the new master');
+    const { nodes } = await ground.look(NAME);
+    await learner.type(
+      nodes.findIndex((node) => observedRole(node) === 'master'),
+      'SET course redis',
+    );
+    await learner.finish();
+    expect(await ground.run(learner.node(0), 'GET', 'course')).toBe('redis');
+  },
+  { settings },
+);
+
+journey(
+  'the cluster exercise, with slots left uncovered',
+  'learn-cluster',
+  async (me) => {
+    const { workbench } = me;
+    const learner = await Learner.start(me, /Cluster/);
+    await seeRow(workbench, learner.node(5).name, 'being set up');
+    expect((await rowsOf(workbench, NAME)).join()).not.toMatch(/has errors|needs attention|healthy/);
+    await me.picture('start');
+    const others = await Promise.all([1, 2, 3, 4, 5].map((i) => learner.address(i)));
+    await learner.type(0, ...others.map((address) => `CLUSTER MEET ${address}`));
+    await learner.reach('Give each master a replica');
+    await learner.part('button', 'Show Commands').click();
+    await me.picture('commands');
+    for (const i of [1, 3, 5])
+      await learner.type(
+        i,
+        String(await learner.part('.commands li', learner.node(i).name).locator('code').textContent()),
+      );
+    await learner.reach('Assign all slots');
+    await learner.type(0, 'CLUSTER ADDSLOTSRANGE 0 5460');
+    await learner.type(2, 'CLUSTER ADDSLOTSRANGE 5461 10920');
+    await learner.type(4, 'CLUSTER ADDSLOTSRANGE 10923 16383');
+    await learner.seeMistake('2 slots are unassigned: 10921–10922');
+    await learner.typeMore('CLUSTER ADDSLOTS 10921 10922');
+    await learner.reach('Verify that keys are spread');
+    for (const key of ['a', 'b', 'c']) await learner.typeMore(`SET ${key} 1`);
+    await seeTerminal(workbench, 'Redirected');
+    await learner.finish();
+    await learner.dashboard.inRail('End Exercise').click();
+    await learner.part('h2').waitFor({ state: 'detached' });
+  },
+  { settings },
+);

@@ -1,0 +1,67 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import type { PageSnapshot } from '../../src/protocol';
+import { loadAxe, violations } from './axe';
+import { pages } from './open-page';
+import { cluster } from './snapshots/cluster';
+import { sentinel, sentinelNode, view } from './snapshots/sentinel';
+
+const { open } = pages();
+
+const assigningSlots = (): PageSnapshot => ({
+  ...cluster({ name: 'learn', slots: [[[0, 5460]], [], []] }),
+  exercise: { shape: 'cluster', done: 2 },
+});
+
+test('hint and commands appear on request, and only the missing commands', async () => {
+  const { page, show, sent, close } = await open();
+  await show(assigningSlots());
+  await expect
+    .poll(() => page.locator('.says').textContent())
+    .toBe('Exercise, step 3 of 4: Assign all slots');
+  expect(await page.locator('.exercise').textContent()).not.toContain('ADDSLOTS');
+  await page.getByRole('button', { name: 'Hint' }).click();
+  expect(await page.locator('.clue').textContent()).toContain('ADDSLOTSRANGE');
+  await page.getByRole('button', { name: 'Show Commands' }).click();
+  await expect
+    .poll(() => page.locator('.typed code').allTextContents())
+    .toEqual(['CLUSTER ADDSLOTSRANGE 5461 10922', 'CLUSTER ADDSLOTSRANGE 10923 16383']);
+  await page.getByRole('button', { name: 'Do It for Me' }).click();
+  expect((await sent()).at(-1)).toMatchObject({ call: { action: 'doExerciseStep' } });
+  await close();
+});
+
+test('a master name from a server stays text, and one word of its command', async () => {
+  const { page, show, close } = await open();
+  const whole = sentinel();
+  const nodes = [
+    ...whole.nodes.slice(0, 3),
+    sentinelNode(0, [view({ self: 0, masterName: '<b>my master' })]),
+  ];
+  await show({ ...whole, nodes, exercise: { shape: 'sentinel', done: 1 } });
+  await page.getByRole('button', { name: 'Show Commands' }).click();
+  expect(await page.locator('.typed code').first().textContent()).toBe('SENTINEL REMOVE "<b>my master"');
+  await close();
+});
+
+test.each([
+  ['dark', { theme: 'dark' }],
+  ['light', { theme: 'light' }],
+  ['narrow', { width: 420 }],
+  ['chinese', { lang: 'zh-cn' }],
+] as const)('the steps fit and are accessible: %s', async (look, options) => {
+  const opened = await open(options);
+  const { page, show, offences, close } = opened;
+  await show(
+    assigningSlots(),
+    look === 'chinese' ? JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8')) : {},
+  );
+  for (const i of [0, 1]) await page.locator('.exercise [aria-expanded]').nth(i).click();
+  await page.locator('.commands').waitFor();
+  await page.screenshot({ path: `test-results/page/exercise-${look}.png`, fullPage: true });
+  expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)).toBeLessThanOrEqual(0);
+  await loadAxe(opened);
+  expect(await violations(opened)).toEqual([]);
+  expect(await offences()).toEqual([]);
+  await close();
+});

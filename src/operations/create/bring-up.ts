@@ -185,4 +185,6 @@ export async function waitReady(
 }
 
 const notYet = (failed: readonly Check[]): NotYet =>
-  new NotYet(failed.map((c) => `${render(c.what)} (${c.evidence.join('; ')})`).join('; '));
+  new NotYet(
+    failed.map((c) => `${render(text('Check failed: {0}', c.what))} (${c.evidence.join('; ')})`).join('; '),
+  );

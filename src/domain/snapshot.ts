@@ -83,6 +83,7 @@ export interface ServerFacts {
   readonly usedMemory: number;
   /** Bytes; 0: no limit. */
   readonly maxMemory: number;
+  /** In a node's answer, this and `connectedClients` count only programs (redis/usage-meter.ts). */
   readonly opsPerSecond: number;
   readonly keys: number;
   readonly connectedClients: number;
@@ -96,6 +97,10 @@ export interface ServerFacts {
   readonly failedSave?: string;
   /** The error with which it rejects writes because of that failure. */
   readonly diskError?: string;
+  /** The sample traffic whose sender is connected to it. */
+  readonly sampleTraffic?: { readonly rate: number; readonly hotKey: boolean };
+  /** Set on one master if the topology has sample data. */
+  readonly hasSampleData?: boolean;
 }
 
 /** The replication history a node continued under a new replication id when its master changed (`master_replid2`). */

@@ -59,7 +59,7 @@ test('a reshard is planned while it is filled in, measured, and begun', async ()
   await answerMeasure(o);
   await expect.poll(() => form(o).textContent()).toContain('250,013 keys, about 3.2 s');
   await expect.poll(() => form(o).textContent()).toContain('Every node involved is Valkey 9.1.2');
-  await form(o).locator('vscode-radio', { hasText: 'key by key' }).click();
+  await form(o).getByRole('radio', { name: 'key by key' }).click();
   expect(await start(o).textContent()).toBe('Move 4,096 Slots');
   await start(o).click();
   expect((await calls(o)).at(-1)).toEqual({
@@ -120,7 +120,7 @@ test('exact slots are taken from whoever has them', async () => {
   const o = await open();
   await o.show(cluster());
   await button(bar(o), 'Move Slots…').click();
-  await form(o).locator('vscode-radio', { hasText: 'specific slots' }).click();
+  await form(o).getByRole('radio', { name: 'specific slots' }).click();
   await expect.poll(() => form(o).textContent()).toContain('Enter slots, such as 0-99, 7000.');
   expect(await start(o).getAttribute('aria-disabled')).toBe('true');
   await choose(o, 'move-to', 'orders-7004');

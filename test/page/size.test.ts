@@ -6,5 +6,5 @@ const { bundle } = pages();
 test('the page with the toolkit is under 300 KB', () => {
   const { script, style } = bundle();
   process.stdout.write(`page.js ${script.length} bytes, page.css ${style.length} bytes\n`);
-  expect(Buffer.byteLength(script)).toBeLessThan(300 * 1024);
+  expect(Buffer.byteLength(script)).toBeLessThan(300_000);
 });

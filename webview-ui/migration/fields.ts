@@ -85,20 +85,20 @@ export const radioGroup = <Value extends string>(
   change: (value: Value) => void,
 ): VNode =>
   el(
-    'vscode-radio-group',
-    {
-      id,
-      key: id,
-      orientation: 'vertical',
-      'aria-label': label,
-      on: {
-        change: (event: Event) => {
-          const value = (event.target as HTMLInputElement).value as Value;
-          if (options.some(([one]) => one === value)) change(value);
-        },
-      },
-    },
+    'div',
+    { id, key: id, class: 'radios', role: 'radiogroup', 'aria-label': label },
     ...options.map(([value, words]) =>
-      el('vscode-radio', { key: value, value, checked: value === chosen }, words),
+      el(
+        'label',
+        { key: value },
+        el('input', {
+          type: 'radio',
+          name: id,
+          on: { change: () => change(value) },
+          // The attribute has no effect once the user has clicked.
+          after: (input) => void Object.assign(input, { checked: value === chosen }),
+        }),
+        words,
+      ),
     ),
   );

@@ -12,6 +12,7 @@ import { type Child, el } from './elements';
 import { onFirstPaint } from './first-paint';
 import { t, useTranslations } from './l10n';
 import { onMeasured } from './measure';
+import { returnFocusAfterMenus } from './menu-focus';
 import { Calls } from './messages';
 import { closeForm, type FormDraft, openDraft, openForm, reopenForm } from './migration/draft';
 import { broken, gone, loading } from './notices';
@@ -194,6 +195,7 @@ function firstStop(): HTMLElement | null | undefined {
 
 adoptStyle(root);
 registerToolkit();
+returnFocusAfterMenus();
 onMeasured(render);
 onThemeChange(render);
 function take(raw: unknown): void {

@@ -50,7 +50,7 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
         redisCan: can.join(' '),
         preventDefaultContextMenuItems: true,
       }),
-      on: { click: () => act.show({ kind: 'node', id: node.id }), contextmenu: focusName },
+      on: { click: () => act.show({ kind: 'node', id: node.id }) },
     },
     mark(isHeir ? 'pending' : level),
     el(
@@ -78,10 +78,6 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
     ...lines(node, scene).map((line, i) => el('div', { key: `line ${i}`, class: 'more' }, ...line)),
   );
 }
-
-/** A menu returns the focus to where it was, and the button that opened it is hidden by then. */
-const focusName = ({ currentTarget }: MouseEvent): void =>
-  (currentTarget as Element).querySelector<HTMLElement>('[data-node]')?.focus({ preventScroll: true });
 
 function name(node: NodeSnapshot, { snapshot, healthOf, structure, selected }: Scene): VNode {
   const says = `${node.name}: ${localize(describeNode(node, snapshot))} (${levelWord(healthOf(node).level)})`;

@@ -1,0 +1,17 @@
+/**
+ * Returns the focus to the node or button whose menu was closed. The menu is outside of the page, and VS Code gives the
+ * focus back only to the page as a whole.
+ */
+export function returnFocusAfterMenus(): void {
+  let owner: HTMLElement | null = null;
+  addEventListener('contextmenu', ({ target }) => {
+    const on = target as Element;
+    // The buttons of a node are hidden while it does not have the focus.
+    owner = on.closest('[data-vscode-context]')?.querySelector('[data-node]') ?? on.closest('button');
+    owner?.focus({ preventScroll: true });
+  });
+  addEventListener('focus', () => {
+    if (document.activeElement === document.body) owner?.focus({ preventScroll: true });
+    owner = null;
+  });
+}

@@ -56,9 +56,14 @@ const TOPOLOGY_ACTIONS = [
   'doExerciseStep',
   'endExercise',
   'saveTopologyReport',
+  'howBuilt',
+  'changeSettings',
 ] as const;
 
 export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
+
+/** The settings that a drill report recommends changing. */
+const SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
 
 /** Actions on a drill report. */
 const REPORT_ACTIONS = ['copyReport', 'saveReport'] as const;
@@ -79,6 +84,8 @@ export type CommandCall =
       readonly action: TopologyAction;
       /** Id of the finding to fix. */
       readonly finding?: string;
+      /** The setting to change. */
+      readonly setting?: (typeof SETTINGS)[number];
     }
   | {
       readonly name: 'report';
@@ -152,7 +159,14 @@ export function parseToHost(v: unknown): ToHost | undefined {
   if (call.name === 'topology') {
     const action = TOPOLOGY_ACTIONS.find((a) => a === call.action);
     const finding = typeof call.finding === 'string' ? { finding: call.finding } : {};
-    return action && { kind: 'call', id, call: { name: 'topology', action, ...finding } };
+    const setting = SETTINGS.find((s) => s === call.setting);
+    return (
+      action && {
+        kind: 'call',
+        id,
+        call: { name: 'topology', action, ...finding, ...(setting && { setting }) },
+      }
+    );
   }
   if (call.name === 'slotStats') return { kind: 'call', id, call: { name: 'slotStats' } };
   if (call.name === 'remedy' && typeof call.id === 'number')

@@ -64,6 +64,10 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('End Exercise');
     case 'saveTopologyReport':
       return t('Save Report…');
+    case 'howBuilt':
+      return t('How This Was Built');
+    case 'changeSettings':
+      return t('Change Settings…');
     case 'copyReport':
       return t('Copy as Markdown');
     case 'saveReport':

@@ -11,6 +11,7 @@ import { shardFor } from '../src/domain/failover/plan-failover';
 import { programAdvice } from '../src/domain/programs/program-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import { text } from '../src/domain/text';
+import { actionLabel } from './action-labels';
 import { heading, textButton } from './controls';
 import { course } from './drill-charts';
 import { compareButton, sideBySide } from './drill-comparison';
@@ -42,7 +43,13 @@ export function drillReport(drill: DrillReport, scene: Scene): VNode {
     compareButton(drill, drills, act),
     sideBySide(drill, drills, act),
     measured(drill),
-    el('div', { class: 'columns' }, advice(drill), refusals(drill), comparison(drill, drills, asOf, act)),
+    el(
+      'div',
+      { class: 'columns' },
+      advice(drill, scene),
+      refusals(drill),
+      comparison(drill, drills, asOf, act),
+    ),
   );
 }
 
@@ -138,7 +145,9 @@ const measured = memo((drill: DrillReport): VNode => {
   );
 });
 
-function advice(drill: DrillReport): Child {
+function advice(drill: DrillReport, { snapshot, act }: Scene): Child {
+  const setting = drill.shape === 'cluster' ? 'nodeTimeoutMs' : 'downAfterMs';
+  const change = () => act.call({ name: 'topology', action: 'changeSettings', setting });
   const found = [...lessons(drill), ...programAdvice(drill.programs ?? [], drill.shape)];
   return (
     found.length > 0 &&
@@ -147,6 +156,9 @@ function advice(drill: DrillReport): Child {
       { key: 'advice', 'aria-labelledby': 'advice-title' },
       heading('advice-title', t('Recommendations'), undefined),
       ...found.map((lesson) => el('p', {}, localize(lesson))),
+      drill.rescue.kind === 'failover' &&
+        snapshot.origin === 'created' &&
+        el('p', {}, textButton(actionLabel('changeSettings'), change, { kind: 'second' })),
     )
   );
 }

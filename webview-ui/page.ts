@@ -7,6 +7,7 @@ import { bar } from './bar';
 import { textButton } from './controls';
 import { deck } from './deck';
 import { diagram } from './diagram/diagram';
+import { documents } from './documents';
 import { drillReport } from './drill-report';
 import { type Child, el } from './elements';
 import { onFirstPaint } from './first-paint';
@@ -163,6 +164,7 @@ function content(): readonly Child[] {
           { key: 'stage', class: 'stage' },
           !isBeingWired(scene.snapshot) && pulse(scene),
           diagram(scene),
+          documents(scene),
           connectedPrograms(scene),
         ),
         rail(scene),

@@ -17,6 +17,7 @@ const READING: ReadonlySet<CommandCall['action']> = new Set([
   'copyAddress',
   'openCli',
   'showLogs',
+  'howBuilt',
 ]);
 
 /** Tracks one action for each node, one for the topology and one for reports. */

@@ -247,3 +247,19 @@ test('a report on your programs without a drill opens from the activity too, and
   expect(await report(o).count()).toBe(0);
   await o.close();
 });
+
+test('the recommendation leads to the setting that clients waited for', async () => {
+  const o = await open();
+  for (const [snapshot, drill, setting] of [
+    [sentinel(), sentinelDrill, 'downAfterMs'],
+    [cluster(), clusterDrill, 'nodeTimeoutMs'],
+  ] as const) {
+    await o.show(snapshot, {}, { timeline: [drilled(drill)] });
+    await o.send({ kind: 'open', drill: drill.at });
+    await button(report(o), 'Change Settings…').click();
+    const call = (await calls(o)).at(-1);
+    expect(call).toMatchObject({ action: 'changeSettings', setting });
+    await o.send({ kind: 'reply', id: call?.id, result: { ok: true } });
+  }
+  await o.close();
+});

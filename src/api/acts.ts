@@ -5,6 +5,7 @@ import { proposeFailover } from '../app/proposals/failover';
 import { proposeReshard } from '../app/proposals/reshard';
 import { proposeCreation, proposeRemoval } from '../app/proposals/topology';
 import { repairTopology } from '../app/repair';
+import { seedOf } from '../app/seed';
 import { listTopologies, openTopology, readTopology } from '../app/topologies';
 import { Failure } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
@@ -50,7 +51,9 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
         String(fields.name),
       );
       const session = engine === undefined ? sessions.main : findSession(sessions, engine);
-      const id = await proposeCreation(app.at(session.id), spec, password).run(contextOf(options));
+      const id = await proposeCreation(app.at(session.id), spec, password, seedOf(fields)).run(
+        contextOf(options),
+      );
       return plainTopology(await read(id), session.name);
     },
     async failOver(id, node, options) {

@@ -10,11 +10,17 @@ import { describeSize, sizeOf, specWarnings, summaryParts } from '../domain/spec
 import { type Text, text } from '../domain/text';
 import { ofName } from '../monitor/known-topologies';
 import { bringUp as bring, finishTopology as finish, waitReady as wait } from '../operations/create/bring-up';
-import { choosePorts, createTopology as create, newUsers } from '../operations/create/create-topology';
+import {
+  choosePorts,
+  createTopology as create,
+  type LoadData,
+  newUsers,
+} from '../operations/create/create-topology';
 import { needPromotionFirst } from '../operations/failover/keep-newest-copy';
 import { PartlyRemoved, removeTopology as remove } from '../operations/remove-topology';
 import type { Application } from './application';
 import { runOperation } from './run-operation';
+import { prepareSeed, type Seed } from './seed';
 
 /** A random password of letters and digits. */
 export const generatePassword = (): string => randomPassword((n) => randomInt(n));
@@ -54,6 +60,7 @@ export async function demandFreePorts(app: Pick<Application, 'monitor'>, spec: S
  * Creates a topology and waits until it is verified as ready. No lock is taken: nobody else knows the topology yet.
  * @param password the one that applications log in with; generated if omitted
  * @param machines the machines of a Swarm that get nodes; by default, all that respond
+ * @param origin the mark of its topology file, and what loads its first data
  * @returns the topology's id
  * @throws Failure, Cancelled; nothing is left behind in either case
  */
@@ -63,9 +70,10 @@ export async function createTopology(
   password: string | undefined,
   operation: OperationContext,
   machines?: readonly string[],
+  origin: { readonly file?: string | undefined; readonly loadData?: LoadData | undefined } = {},
 ): Promise<string> {
   const began = monitor.now();
-  const { id } = await create(monitor, spec, secretsFor(spec, password), operation, { machines });
+  const { id } = await create(monitor, spec, secretsFor(spec, password), operation, { machines, ...origin });
   timeline.note(id, {
     severity: 'good',
     what: text('{0} was created in {1}', spec.name, formatDuration(monitor.now() - began)),
@@ -94,6 +102,7 @@ export const waitReady = (
  * stopped nodes if it exists.
  * @param file identifies the topology file that requests it
  * @param password the one that applications log in with; generated if omitted
+ * @param seed only for a new topology; for an existing one, its files are not even read
  * @throws Failure, Cancelled
  */
 export async function bringUp(
@@ -102,11 +111,14 @@ export async function bringUp(
   operation: OperationContext,
   file: string,
   password?: string,
+  seed?: Seed,
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
   const there = ofName(monitor, spec.name);
-  const act = (own: OperationContext) => bring(monitor, spec, secretsFor(spec, password), own, file);
+  const loadData = there ? undefined : await prepareSeed(app, seed);
+  const act = (own: OperationContext) =>
+    bring(monitor, spec, secretsFor(spec, password), own, file, loadData);
   // A new topology needs no lock: nobody else knows it yet.
   if (!there) return act(operation);
   if (password !== undefined && there.state === 'complete') await demandPassword(app, there, password);
@@ -158,12 +170,14 @@ export function finishTopology(
 export function creationSummary(
   spec: Spec,
   publishOn: string,
+  seed?: Seed,
 ): { remarks: readonly Text[]; lines: readonly Text[] } {
   return {
     remarks: [
       containerCount(spec) === 1
         ? text('Creates 1 container: {0}.', describeSize(sizeOf(spec)))
         : text('Creates {0} containers: {1}.', containerCount(spec), describeSize(sizeOf(spec))),
+      ...(seed ? [text('It starts with the data in {0}.', seed.paths.join(', '))] : []),
       ...specWarnings(spec, publishOn),
     ],
     // Lines for the configuration files are shown verbatim.

@@ -17,12 +17,13 @@ import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { Secrets } from '../domain/secrets';
 import type { Spec } from '../domain/spec';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../monitor/reachability';
-import { createTopology } from '../operations/create/create-topology';
+import { createTopology, type LoadData } from '../operations/create/create-topology';
 import { fetchImage } from '../operations/create/inspect-image';
 import { removeByLabel } from '../operations/remove-topology';
 import { accessForPrograms, type ProgramAccess } from './access';
 import type { Application } from './application';
 import { demandFreePorts, removeTopology, secretsFor, withFreePorts } from './create';
+import { prepareSeed, type Seed } from './seed';
 
 /** A topology that is removed when it is no longer used, even if this process is killed. */
 export interface TemporaryTopology {
@@ -60,8 +61,10 @@ export async function createTemporary(
   anyPorts: boolean,
   operation: OperationContext,
   password?: string,
+  seed?: Seed,
 ): Promise<TemporaryTopology> {
   const secrets = secretsFor(spec, password);
+  const loadData = await prepareSeed(app, seed);
   const engine = await app.monitor.connect();
   const cleaned = removeAbandoned(app).catch((error: unknown) =>
     app.log.warn(`cleaning up after killed processes: ${errorMessage(error)}`),
@@ -75,7 +78,7 @@ export async function createTemporary(
   const id = randomUUID();
   const { guard, created } = await underGuard(engine, id, spec.image, operation.signal, () =>
     createReachable(app, id, spec, (chosen) =>
-      createSomewhere(app, chosen, anyPorts, operation, { id, secrets }),
+      createSomewhere(app, chosen, anyPorts, operation, { id, secrets, loadData }),
     ),
   );
   const folder = await mkdtemp(join(tmpdir(), 'redis-topology-lab-'));
@@ -160,12 +163,16 @@ async function createSomewhere(
   spec: Spec,
   anyPorts: boolean,
   operation: OperationContext,
-  { id, secrets }: { readonly id: string; readonly secrets: Secrets },
+  {
+    id,
+    secrets,
+    loadData,
+  }: { readonly id: string; readonly secrets: Secrets; readonly loadData: LoadData | undefined },
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const placed = await withFreePorts(app, anyPorts ? scattered(spec) : spec);
     try {
-      await createTopology(app.monitor, placed, secrets, operation, { id });
+      await createTopology(app.monitor, placed, secrets, operation, { id, loadData });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');

@@ -9,6 +9,7 @@ import { proposeFailover } from '../app/proposals/failover';
 import { proposeNodeAction } from '../app/proposals/nodes';
 import { proposeReshard } from '../app/proposals/reshard';
 import { withChosenPassword } from '../app/proposals/topology';
+import { seedOf } from '../app/seed';
 import { selectContainerNodes } from '../app/select-node';
 import { createTemporary, type TemporaryTopology } from '../app/temporary-topology';
 import { openTopology } from '../app/topologies';
@@ -43,6 +44,7 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
         fields.firstPort === undefined,
         { signal, step },
         password,
+        seedOf(fields),
       );
       return testTopology(app, spec.name, temporary, step);
     });

@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { loadTopologyFile } from '../app/load-topology-file';
 import { type UpRequest, withChosenPassword } from '../app/proposals/topology';
+import { seedOf } from '../app/seed';
 import type { ClientLocation } from '../domain/connection-code/connection-info';
 import { Failure } from '../domain/failure';
 import { NEWEST_REDIS } from '../domain/official-images';
@@ -9,11 +10,12 @@ import type { Shape, Spec } from '../domain/spec';
 import { text } from '../domain/text';
 import { normalizeFields, specFromFields, type TopologyFields } from '../domain/topology-fields';
 import type { Invocation } from './invocation';
-import { whole } from './options';
+import { repeated, whole } from './options';
 import { PASSWORD_SOURCES } from './password';
 import { specOf, usualClients } from './topology-fields';
 
-const field = (given: string, before: TopologyFields = {}): TopologyFields => {
+/** Collects the values of `--set`. */
+export const field = (given: string, before: TopologyFields = {}): TopologyFields => {
   const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(given) ?? [];
   if (name === undefined) throw new InvalidArgumentError('Use field=value.');
   return { ...before, [name]: parsed(value) };
@@ -40,6 +42,7 @@ export interface SpecOptions {
   readonly port?: number;
   readonly password?: true;
   readonly tls?: true;
+  readonly seed?: readonly string[];
   readonly set?: TopologyFields;
 }
 
@@ -77,6 +80,11 @@ export const withSpecOptions = (command: Command): Command =>
     )
     .addOption(new Option('--password', 'the same as --auth password; takes no value').conflicts('auth'))
     .option('--tls', 'accept TLS connections only')
+    .option(
+      '--seed <path>',
+      'an RDB file, or a folder of them, whose data a new topology starts with; repeatable',
+      repeated,
+    )
     .option('--set <field=value>', 'any other field of a topology file; repeatable', field);
 
 /** The fields that options ask for, and no others. */
@@ -87,9 +95,15 @@ function fieldsOf(options: SpecOptions): TopologyFields {
     ...{ shape, image, masters, replicas, sentinels, masterName, clients, tls },
     quorum: sentinels === undefined ? undefined : majorityOf(sentinels),
     firstPort: port,
+    seed: options.seed,
     auth: auth ?? (password && 'password'),
     ...set,
   });
+}
+
+export interface CommandRequest extends UpRequest {
+  /** The topology file, if one was given, and its fields as the options have changed them. */
+  readonly file?: { readonly path: string; readonly fields: TopologyFields };
 }
 
 /** The topology that a command's options describe, or that a file describes with what they change. @throws Failure */
@@ -97,7 +111,7 @@ export async function requestOf(
   command: Command,
   { login, options: { engine } }: Pick<Invocation, 'login' | 'options'>,
   source: { readonly name: string } | { readonly file: string },
-): Promise<UpRequest> {
+): Promise<CommandRequest> {
   if (login?.user !== undefined)
     throw new Failure(text('--user is for servers that were created elsewhere'), {
       next: text('With --auth users, programs log in as app.'),
@@ -106,7 +120,12 @@ export async function requestOf(
   const given = fieldsOf(command.opts());
   if ('name' in source) {
     const asked = forShape(given, given.shape);
-    return { spec: specOf(withChosenPassword(asked, password), source.name, engine), asked, password };
+    return {
+      spec: specOf(withChosenPassword(asked, password), source.name, engine),
+      asked,
+      password,
+      seed: seedOf(given),
+    };
   }
   const { fields, spec, mark } = await loadTopologyFile(source.file);
   const shape = given.shape ?? spec.shape;
@@ -114,11 +133,18 @@ export async function requestOf(
   // `up` creates the same as the editor does; `run` knows where its client is.
   const clients = command.name() === 'run' ? usualClients(shape, engine) : {};
   const all = withChosenPassword({ ...clients, ...fields, ...asked }, password);
-  return { spec: specFromFields(all, spec.name), asked, mark, password };
+  return {
+    spec: specFromFields(all, spec.name),
+    asked,
+    mark,
+    password,
+    seed: 'seed' in given ? seedOf(given) : seedOf(fields, source.file),
+    file: { path: source.file, fields: all },
+  };
 }
 
 /** In a cluster, --replicas replaces a file's `replicasPerMaster`. */
-function forShape(fields: TopologyFields, shape: unknown): TopologyFields {
+export function forShape(fields: TopologyFields, shape: unknown): TopologyFields {
   const { replicas, ...others } = fields;
   return shape === 'cluster' && replicas !== undefined ? { replicasPerMaster: replicas, ...others } : fields;
 }

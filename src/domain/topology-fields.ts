@@ -69,8 +69,10 @@ export function checkFields(given: object, defaultName: string): CheckedFields {
     delete fields.replicas;
   }
   if (fields.tls === false) delete fields.tls;
-  const spec = { ...defaultSpec(shape, defaultName, NEWEST_REDIS), ...fields } as Spec;
-  const problems = ruleProblems(spec);
+  // A spec ends up in labels, where everyone who uses the engine would see the paths.
+  const { seed = [], ...described } = fields;
+  const spec = { ...defaultSpec(shape, defaultName, NEWEST_REDIS), ...described } as Spec;
+  const problems = [...ruleProblems(spec), ...seedProblems(seed as string[])];
   return problems.length > 0 ? { problems } : { spec, fields };
 }
 
@@ -94,6 +96,7 @@ function fromString(name: string, value: string): unknown {
     case 'enum':
       return type.options.find((option) => option.toLowerCase() === word) ?? value;
     case 'array':
+      if (name === 'seed') return word === '' ? [] : [value.trim()];
       return value.split(/\r?\n/).filter((line) => line.trim() !== '');
     case 'string':
       return value.trim();
@@ -145,6 +148,9 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['slaves', 'replicas'],
   ['shards', 'masters'],
   ['ssl', 'tls'],
+  ['data', 'seed'],
+  ['dump', 'seed'],
+  ['rdb', 'seed'],
 ]);
 
 function unknownField(name: string, shape: Shape | undefined): Text {
@@ -157,6 +163,17 @@ function unknownField(name: string, shape: Shape | undefined): Text {
   const known = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
   const meant = closestWord(SYNONYMS.get(name) ?? name, known);
   return suggest(text('“{0}” is not supported.', name.slice(0, 60)), meant);
+}
+
+function seedProblems(paths: readonly string[]): FieldProblem[] {
+  // In JSON, the single backslash of "test\fixtures" is valid, and makes a control character of the next letter.
+  const what = text(
+    '“seed” must be a path on this machine, with forward slashes, such as {0}.',
+    'data/dump.rdb',
+  );
+  return paths.flatMap((path, index) =>
+    /^\s*$|\p{Cc}|^\w{2,}:\/\//u.test(path) ? [{ path: ['seed', index], what }] : [],
+  );
 }
 
 function ruleProblems(spec: Spec): FieldProblem[] {

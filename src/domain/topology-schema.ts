@@ -55,6 +55,10 @@ const common = {
     z.array(z.string()),
     'Lines added to the configuration of every data node, such as `maxmemory-policy allkeys-lru`. No secrets.',
   ),
+  seed: field(
+    z.array(z.string()),
+    'RDB files, or folders of them, whose data a new topology starts with. Paths are relative to the topology file. An existing topology keeps its data.',
+  ),
 };
 
 const clients = field(

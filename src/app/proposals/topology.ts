@@ -21,6 +21,7 @@ import {
   withFreePorts,
 } from '../create';
 import { interruptedDrillNotes, undoInterruptedDrills } from '../interrupted-drills';
+import { prepareSeed, type Seed } from '../seed';
 import type { Proposal } from './proposal';
 
 /** Makes fields require the password that the user chose. @throws Failure if they rule out a password */
@@ -36,13 +37,23 @@ export function withChosenPassword(fields: object, password: string | undefined)
  * @param password generated if it is needed and omitted
  * @throws Failure
  */
-export function proposeCreation(app: Application, spec: Spec, password?: string): Proposal<string> {
+export function proposeCreation(
+  app: Application,
+  spec: Spec,
+  password?: string,
+  seed?: Seed,
+): Proposal<string> {
   const problem = password === undefined ? undefined : passwordProblem(password);
   if (problem) throw new Failure(text('{0} cannot be created', spec.name), { next: problem });
   return {
     title: text('Create {0}?', spec.name),
-    ...creationSummary(spec, app.monitor.containerSettings().publishOn),
-    run: async (operation) => createTopology(app, await withFreePorts(app, spec), password, operation),
+    ...creationSummary(spec, app.monitor.containerSettings().publishOn, seed),
+    async run(operation) {
+      const loadData = await prepareSeed(app, seed);
+      return createTopology(app, await withFreePorts(app, spec), password, operation, undefined, {
+        loadData,
+      });
+    },
   };
 }
 
@@ -53,6 +64,7 @@ export interface UpRequest {
   /** Identifies the topology file that describes it. */
   readonly mark?: string | undefined;
   readonly password?: string | undefined;
+  readonly seed?: Seed | undefined;
 }
 
 /**
@@ -66,15 +78,17 @@ export async function proposeUp(
   request: UpRequest,
   onNote: (note: Text) => void,
 ): Promise<Proposal<string>> {
-  const { spec, asked, mark = '', password } = request;
+  const { spec, asked, mark = '', password, seed } = request;
   const bring = async (operation: OperationContext): Promise<string> =>
-    (await bringUp(app, spec, operation, mark, password)).id;
+    (await bringUp(app, spec, operation, mark, password, seed)).id;
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
   if (!present) {
+    // A dry run reports a missing file, too.
+    await prepareSeed(app, seed);
     if (asked.firstPort !== undefined) await demandFreePorts(app, spec);
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
-    return { ...proposeCreation(app, spec, password), run: bring };
+    return { ...proposeCreation(app, spec, password, seed), run: bring };
   }
   await demandAsRequested(app, present, asked);
   const isIncomplete = present.state === 'incomplete';
@@ -127,10 +141,12 @@ function differingFields(made: Spec, asked: TopologyFields): string[] {
   const values: TopologyFields = { ...omitted, ...made };
   return (
     Object.entries(asked)
-      // Ports that were taken have been replaced by others.
+      // Ports that were taken have been replaced by others, and a seed is only for a new topology.
       .filter(
         ([field, value]) =>
-          !field.endsWith('Port') && JSON.stringify(values[field]) !== JSON.stringify(value),
+          !field.endsWith('Port') &&
+          field !== 'seed' &&
+          JSON.stringify(values[field]) !== JSON.stringify(value),
       )
       .map(([field, value]) => `${field}=${value}`)
   );

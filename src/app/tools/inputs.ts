@@ -27,6 +27,10 @@ export const TOOL_INPUTS = {
     ...topologySchema.shape,
     name: described(z.string(), 'Lowercase letters, digits and hyphens; must not be in use.'),
     image: optional(z.string(), `A Redis or Valkey image; default ${NEWEST_REDIS}.`),
+    seed: optional(
+      z.array(z.string()),
+      'Absolute paths of RDB files, or of folders of them, whose data it starts with.',
+    ),
     engine: optional(
       z.string(),
       'Name of the Docker engine, as returned by redisTopology_list; default: the current one.',

@@ -4,6 +4,7 @@ import { render, type Translate, text } from '../../domain/text';
 import { specFromFields } from '../../domain/topology-fields';
 import { type UserAction, userAction } from '../../domain/user-actions';
 import { proposeCreation, proposeRemoval } from '../proposals/topology';
+import { seedOf } from '../seed';
 import { queryTopology, readTopology } from '../topologies';
 import { type AssistantTool, changingTool } from './tool';
 
@@ -13,7 +14,7 @@ export const createTool: AssistantTool = changingTool(
   ({ name }) => text('Creating {0}', name),
   async (app, { engine: _, ...fields }) => {
     const spec = specFromFields(fields, fields.name);
-    const proposal = proposeCreation(app, spec);
+    const proposal = proposeCreation(app, spec, undefined, seedOf(fields));
     return {
       question: proposal,
       async run({ operation, translate }) {

@@ -17,13 +17,14 @@ import { Failure } from '../../domain/failure';
 import { refuseLoss } from '../../domain/loss';
 import { shellWord } from '../../domain/quoting';
 import type { TopologySnapshot } from '../../domain/snapshot';
-import { joinTexts, text } from '../../domain/text';
+import { joinTexts, type Text, text } from '../../domain/text';
 import { isTopologyFile } from '../../domain/topology-file-name';
 import { reachesContainers } from '../../monitor/reachability';
 import { failureLines } from '../advice';
 import { certificateFolder, removeEngine } from '../application';
 import { type Invocation, perform } from '../invocation';
 import { DRY_RUN, example } from '../options';
+import { say } from '../output';
 import { showPlans } from '../plans';
 import { requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
 import { demandTopology, topologyFor } from '../topologies';
@@ -75,7 +76,8 @@ export function addCommands(program: Command): void {
 
 async function up(invocation: Invocation, request: UpRequest): Promise<void> {
   const { app, out, operation, options } = invocation;
-  const proposal = await proposeUp(app, request, (note) => out.warn(note));
+  const seed = request.seed && { ...request.seed, onLoaded: (summary: Text) => out.note(say(summary)) };
+  const proposal = await proposeUp(app, { ...request, seed }, (note) => out.warn(note));
   if (options.dryRun) return showPlans(invocation, proposal);
   const topology = await readTopology(app, await proposal.run(operation));
   const plain = plainTopology(topology, topology.engine);

@@ -1,12 +1,14 @@
 import type { Command } from 'commander';
 import { demandReachable } from '../../app/access';
 import { proposeCreation, swarmWarnings, type UpRequest } from '../../app/proposals/topology';
+import { prepareSeed } from '../../app/seed';
 import { createTemporary } from '../../app/temporary-topology';
 import { NAT_MAP_VARIABLE } from '../../domain/connection-code/connection-info';
 import { throwIfCancelled } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import { type Invocation, perform } from '../invocation';
 import { DRY_RUN, example } from '../options';
+import { say } from '../output';
 import { showPlans } from '../plans';
 import { runProgram } from '../run-program';
 import { requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
@@ -43,9 +45,9 @@ ${example('run --shape sentinel --image redis:8 -- npm test')}`,
         const name = randomName('run');
         const request = await requestOf(command, invocation, file === undefined ? { name } : { file });
         const spec = file === undefined ? request.spec : { ...request.spec, name };
-        if (invocation.options.dryRun)
-          return showPlans(invocation, proposeCreation(invocation.app, spec, request.password));
-        return run(invocation, { ...request, spec }, words, options);
+        if (!invocation.options.dryRun) return run(invocation, { ...request, spec }, words, options);
+        await prepareSeed(invocation.app, request.seed);
+        return showPlans(invocation, proposeCreation(invocation.app, spec, request.password, request.seed));
       };
       return perform(command, undefined, work, { discovery: false, onInterrupt: 'wait' });
     });
@@ -54,13 +56,20 @@ ${example('run --shape sentinel --image redis:8 -- npm test')}`,
 /** @returns the program's exit code @throws Failure, Cancelled */
 async function run(
   { app, out, operation, deadline }: Invocation,
-  { spec, password }: UpRequest,
+  { spec, password, seed }: UpRequest,
   [program = '', ...args]: readonly string[],
   { port, keepOnFailure }: RunOptions,
 ): Promise<number> {
   await demandReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
-  const topology = await createTemporary(app, spec, port === undefined, operation, password);
+  const topology = await createTemporary(
+    app,
+    spec,
+    port === undefined,
+    operation,
+    password,
+    seed && { ...seed, onLoaded: (summary) => out.note(say(summary)) },
+  );
   let code = 0;
   try {
     throwIfCancelled(operation.signal);

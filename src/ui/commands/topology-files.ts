@@ -3,6 +3,7 @@ import { commands, Uri, window, workspace } from 'vscode';
 import { bringUp, creationSummary, removalSummary, removeTopology, waitReady } from '../../app/create';
 import { fileMark } from '../../app/file-mark';
 import { actOnNodes, lossByStopping } from '../../app/node-actions';
+import { type Seed, seedOf } from '../../app/seed';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
@@ -10,7 +11,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
-import { readTopologyFile, topologyFile } from '../../domain/topology-file';
+import { type ParsedFile, parseTopologyFile, topologyFile } from '../../domain/topology-file';
 import { FILE_ENDING, FILE_GLOB, isTopologyFile } from '../../domain/topology-file-name';
 import { withAllowedSizes } from '../../domain/validate-spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -26,9 +27,10 @@ import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
-interface TopologyFile {
-  readonly spec: Spec;
+interface TopologyFile extends ParsedFile {
+  readonly uri: Uri;
   readonly mark: string;
+  readonly seed: Seed | undefined;
 }
 
 /**
@@ -44,7 +46,8 @@ async function fileAt(args: readonly unknown[]): Promise<TopologyFile> {
 async function readFile(uri: Uri): Promise<TopologyFile> {
   try {
     const document = await workspace.openTextDocument(uri);
-    return { spec: readTopologyFile(document.getText(), uri.path), mark: fileMark(document.uri) };
+    const parsed = parseTopologyFile(document.getText(), uri.path);
+    return { ...parsed, uri, mark: fileMark(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(text('{0} could not be read', placeOf(uri)), {
@@ -87,28 +90,33 @@ function demandTrust(): void {
   });
 }
 
-/** The parts of a spec that decide which programs run, and how. */
-const whatRuns = ({ image, extraConfig }: Spec): string => JSON.stringify([image, extraConfig]);
+/** What decides which programs run, how, and which of the user's files they get. */
+const whatRuns = ({ image, extraConfig }: Spec, seed?: Seed): string =>
+  JSON.stringify([image, extraConfig, ...(seed?.paths ?? [])]);
 
 const agreementKey = (mark: string): string => `topologyFile.${mark}`;
 
 /**
- * Shows what a file requests before anything is created from it: the first time, and again if its image or
+ * Shows what a file requests before anything is created from it: the first time, and again if its image, seed or
  * configuration lines differ from those the user agreed to.
  * @throws Cancelled
  */
 async function confirmCreation(
   { workspaceState, monitor }: CommandContext,
-  { spec, mark }: TopologyFile,
+  { spec, mark, seed, uri }: TopologyFile,
 ): Promise<void> {
-  if (workspaceState.get(agreementKey(mark)) === whatRuns(spec)) return;
+  if (seed && uri.scheme !== 'file')
+    throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
+      next: text('Remove its “seed”, or copy it and the data to that machine.'),
+    });
+  if (workspaceState.get(agreementKey(mark)) === whatRuns(spec, seed)) return;
   const create = t('Create');
-  const { remarks, lines } = creationSummary(spec, monitor.containerSettings().publishOn);
+  const { remarks, lines } = creationSummary(spec, monitor.containerSettings().publishOn, seed);
   const detail = [...remarks, text(''), ...lines].map(localize).join('\n');
   const question = t('Create {0} from its topology file?', spec.name);
   if ((await window.showWarningMessage(question, { modal: true, detail }, create)) !== create)
     throw new Cancelled();
-  await workspaceState.update(agreementKey(mark), whatRuns(spec));
+  await workspaceState.update(agreementKey(mark), whatRuns(spec, seed));
 }
 
 /** The context for the engine that a monitor watches. */
@@ -153,7 +161,7 @@ export async function performTask(
   const { spec, mark } = file;
   if (action === 'up') {
     const here = await contextForFile(context, file);
-    const { id, made } = await bringUp(here, spec, operation, mark);
+    const { id, made } = await bringUp(here, spec, operation, mark, undefined, file.seed);
     if (made && spec.auth !== 'none') tellNewPassword(here.log, spec, id);
     return;
   }
@@ -217,7 +225,7 @@ export const upFromFile: Command = async (context, args) => {
     log,
     t('Bringing up {0}', spec.name),
     true,
-    (operation) => bringUp(here, spec, operation, mark),
+    (operation) => bringUp(here, spec, operation, mark, undefined, file.seed),
   );
   await reveal(id);
   if (made && spec.auth !== 'none') tellNewPassword(log, spec, id);

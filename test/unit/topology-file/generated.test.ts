@@ -29,6 +29,7 @@ const FOR_EDITOR: Record<string, object> = {
   name: { pattern: '^[a-z0-9][a-z0-9-]*$' },
   image: { examples: OFFICIAL_IMAGES },
   extraConfig: { type: ['array', 'string'], examples: [['maxmemory-policy allkeys-lru']] },
+  seed: { type: ['array', 'string'], examples: ['dump.rdb'] },
 };
 
 function editorSchema() {

@@ -1,0 +1,58 @@
+import { dirname, resolve } from 'node:path';
+import { Failure } from '../domain/failure';
+import { LossRefused } from '../domain/loss';
+import { type Text, text } from '../domain/text';
+import { normalizeFields } from '../domain/topology-fields';
+import type { LoadData } from '../operations/create/create-topology';
+import type { Application } from './application';
+import { queryTopology } from './topologies';
+
+/** The RDB files that a new topology starts with. */
+export interface Seed {
+  /** Absolute paths of files, or of folders with `*.rdb` files. */
+  readonly paths: readonly string[];
+  /** Is told how many keys were imported, and how many had expired. */
+  readonly onLoaded?: (summary: Text) => void;
+}
+
+/**
+ * The seed that validated fields ask for, if any.
+ * @param file the topology file that has the fields; without one, paths are relative to the working directory
+ */
+export function seedOf(fields: object, file?: string): Seed | undefined {
+  const { seed } = normalizeFields(fields);
+  if (!Array.isArray(seed) || seed.length === 0) return undefined;
+  return {
+    paths: seed.map((path: string) =>
+      // A file that was written on Windows has to work for the whole team.
+      file === undefined ? resolve(path) : resolve(dirname(file), path.replaceAll('\\', '/')),
+    ),
+  };
+}
+
+/**
+ * Checks the files of a seed, before anything is created.
+ * @returns what imports them into the new topology
+ * @throws Failure if one is missing or is no RDB file
+ */
+export async function prepareSeed(app: Application, seed: Seed | undefined): Promise<LoadData | undefined> {
+  if (!seed) return undefined;
+  const { checkDataFiles, importData } = await import('./backup');
+  await checkDataFiles(seed.paths);
+  return async (id, operation) => {
+    await app.monitor.relist();
+    const topology = await queryTopology(app, id);
+    try {
+      const summary = await importData(app, seed.paths, topology, { ...operation, acceptLoss: false });
+      operation.step(summary);
+      seed.onLoaded?.(summary);
+    } catch (error) {
+      // Tests rely on all of their data, so there is no way to accept a loss here.
+      if (error instanceof LossRefused)
+        throw new Failure(error.what, {
+          next: text('{0} was not created. Change the topology or its “seed”.', topology.name),
+        });
+      throw error;
+    }
+  };
+}

@@ -128,6 +128,7 @@ function expectation(issue: z.core.$ZodIssue, name: string): Text {
   if (issue.code === 'invalid_value') return text('one of {0}', issue.values.join(', '));
   if (issue.code === 'too_small') return text('a whole number from {0} up', Number(issue.minimum));
   if (issue.code === 'too_big') return text('a whole number up to {0}', Number(issue.maximum));
+  if (name === 'seed') return text('a path or a list of paths');
   switch (TYPES.get(name)?.type) {
     case 'number':
       return text('a whole number');

@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import type { Shape } from '../../../src/domain/spec';
+import { ofName } from '../../../src/monitor/known-topologies';
+import { dataPorts } from '../../oracle/round-trip';
+import { type Contents, readData } from '../../oracle/servers';
+import { Bed } from '../create/bed';
+
+export interface ProjectFile {
+  readonly name: string;
+  readonly path: string;
+  /** Writes the file again, with these fields in addition to its first ones. */
+  edit(fields: object): void;
+}
+
+/** A user's folder with topology files. The topologies that are looked at are removed at the end. */
+export class ProjectFolder {
+  readonly bed = new Bed();
+  readonly path = mkdtempSync(join(tmpdir(), 'my project '));
+
+  async file(shape: Shape, fields: object): Promise<ProjectFile> {
+    const { name, image, firstPort } = await this.bed.spec(shape, 'redis:8.0');
+    const path = join(this.path, `${name}.redis-topology.json`);
+    const edit = (more: object): void =>
+      writeFileSync(path, JSON.stringify({ shape, image, firstPort, ...fields, ...more }));
+    edit({});
+    return { name, path, edit };
+  }
+
+  async look(name: string): Promise<TopologySnapshot> {
+    await this.bed.monitor.relist();
+    const topology = ofName(this.bed.monitor, name);
+    if (!topology) throw new Error(`no topology ${name}`);
+    this.bed.adopt(topology.id);
+    return topology;
+  }
+
+  async contents(name: string): Promise<Contents> {
+    return readData(dataPorts(await this.look(name)));
+  }
+
+  async dispose(): Promise<void> {
+    rmSync(this.path, { recursive: true });
+    await this.bed.dispose();
+  }
+}

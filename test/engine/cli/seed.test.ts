@@ -1,0 +1,105 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startTopology } from '../../../src/cli/library';
+import { listBackups } from '../../../src/docker/volumes';
+import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
+import { exportBackup } from '../../../src/operations/backup/export-backup';
+import { dataSet } from '../../oracle/data-set';
+import { dataPorts } from '../../oracle/round-trip';
+import { type Contents, readData, writeData } from '../../oracle/servers';
+import { savedVolumes } from '../backup/remains';
+import { work } from '../create/bed';
+import { cli, start, succeed } from './command-line';
+import { ProjectFolder } from './project-folder';
+
+const project = new ProjectFolder();
+const { bed } = project;
+const dump = join(project.path, 'data', 'dump.rdb');
+let wanted: Contents;
+
+beforeAll(async () => {
+  const source = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 0 }));
+  await writeData(dataPorts(source), (features) => dataSet(1, { ...features, databases: false }));
+  wanted = await readData(dataPorts(source));
+  const backup = await createBackup(bed.monitor, source.id, source.name, work());
+  await exportBackup(await bed.engine(), backup, join(project.path, 'data'), work());
+  await deleteBackup(await bed.engine(), backup.id);
+  writeFileSync(join(project.path, 'cut.rdb'), readFileSync(dump).subarray(0, 2000));
+});
+afterAll(() => project.dispose());
+
+test('a new cluster gets the data beside its file, and an existing one keeps its own', async () => {
+  const { name, path } = await project.file('cluster', { masters: 2, replicas: 0, seed: 'data\\dump.rdb' });
+  expect(await cli('up', path)).toMatchObject({
+    code: 0,
+    stderr: `Imported dump.rdb: ${wanted.size - 1} keys\n`,
+  });
+  expect(await project.contents(name)).toEqual(wanted);
+  expect(JSON.stringify((await project.look(name)).spec), 'labels have no paths').not.toContain('.rdb');
+
+  await succeed('cli', name, 'SET', 'mine', '1');
+  expect(await cli('up', path)).toMatchObject({ code: 0, stderr: '' });
+  await succeed('up', name, '--seed', 'missing.rdb');
+  expect((await project.contents(name)).size).toBe(wanted.size + 1);
+});
+
+test('the program of “run” finds the data, also behind users and TLS', async () => {
+  const { path } = await project.file('replication', { replicas: 0, auth: 'users', tls: true, seed: 'data' });
+  const seen = await succeed(
+    'run',
+    '--file',
+    path,
+    '--',
+    process.execPath,
+    'test/engine/cli/use-topology.mjs',
+  );
+  expect(JSON.parse(seen)).toMatchObject({ keys: wanted.size - 1 });
+});
+
+test('the library seeds the master and the replica of a Sentinel topology', async () => {
+  const redis = await startTopology({
+    shape: 'sentinel',
+    image: 'redis:8.0',
+    replicas: 1,
+    sentinels: 1,
+    quorum: 1,
+    seed: dump,
+  });
+  onTestFinished(() => redis.remove());
+  expect(await readData(redis.nodes.map(({ port }) => port))).toEqual(wanted);
+});
+
+test.each([
+  [{ seed: 'missing.rdb' }, /missing\.rdb could not be read: ENOENT/],
+  [{ seed: 'cut.rdb' }, /cut\.rdb .*The file is truncated/],
+  [{ seed: 'data', image: 'redis:7.0' }, /too new for this image/],
+  [{ seed: 'data', maxmemoryMb: 1 }, /memory.* was not created\. Change the topology or its “seed”\.\n$/],
+])('%j names the cause and leaves nothing', async (fields, cause) => {
+  const { name, path } = await project.file('replication', { replicas: 0, ...fields });
+  expect(await cli('up', path)).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(cause) });
+  expect(await bed.leftovers(name)).toEqual([]);
+  expect(await savedVolumes(await bed.engine(), name)).toEqual([]);
+});
+
+test('a creation that is killed before its data is loaded never passes as ready', async () => {
+  const { name, path } = await project.file('replication', { replicas: 0, seed: 'data' });
+  const creation = start('--verbose', 'up', path);
+  for await (const line of creation.lines) if (line.startsWith('Loading dump.rdb')) break;
+  creation.child.kill('SIGKILL');
+  await creation.ended;
+  onTestFinished(async () => {
+    const engine = await bed.engine();
+    for (const { id, topology } of (await listBackups(engine)).unfinished)
+      if (topology === name) await deleteBackup(engine, id);
+  });
+  expect((await project.look(name)).state).toBe('incomplete');
+  for (const topology of [path, name])
+    expect(await cli('up', topology)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('interrupted before all its data was loaded'),
+    });
+  await succeed('down', path);
+  await succeed('up', path);
+  expect(await project.contents(name)).toEqual(wanted);
+});

@@ -31,7 +31,7 @@ export async function createBackup(
   );
   const [keys, bytes] = [formatCount(totalKeys(made)), formatBytes(totalBytes(made))];
   const what = text('Backed up as "{0}": {1} keys, {2}', made.name, keys, bytes);
-  app.timeline.note(topology.id, { severity: 'info', what, nodes: [] });
+  app.timeline.note(topology.id, { severity: 'info', topic: 'data', what, nodes: [] });
   return what;
 }
 
@@ -92,7 +92,7 @@ function tell(app: Application, id: string, backup: Backup, restored: Restored):
 function report({ timeline }: Application, id: string, summary: Text, { remarks = [] }: Restored): Text {
   const more = joinTexts(remarks, ' ');
   const what = more ? text('{0}. {1}', summary, more) : summary;
-  timeline.note(id, { severity: more ? 'warning' : 'good', what, nodes: [] });
+  timeline.note(id, { severity: more ? 'warning' : 'good', topic: 'data', what, nodes: [] });
   return what;
 }
 

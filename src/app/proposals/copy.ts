@@ -1,0 +1,119 @@
+import { listBackups } from '../../docker/volumes';
+import { suggestedBackupName } from '../../domain/backup';
+import { Failure } from '../../domain/failure';
+import { formatCount } from '../../domain/format';
+import type { OperationContext } from '../../domain/operation-context';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { masterNameOf, type Spec } from '../../domain/spec';
+import { type Text, text } from '../../domain/text';
+import { nameProblem } from '../../domain/validate-spec';
+import { createBackup, discardBackup } from '../../operations/backup/create-backup';
+import { dataMasters } from '../../operations/backup/data-masters';
+import { type Restored, restoreBackup } from '../../operations/backup/restore-backup';
+import type { Application } from '../application';
+import { createTopology, withFreePorts } from '../create';
+import { runOperation } from '../run-operation';
+import { queryTopology } from '../topologies';
+import type { Proposal } from './proposal';
+import { proposeCreation } from './topology';
+
+export interface CopyRequest {
+  /** What the source could not become. Still has the source's name. */
+  readonly wanted: Spec;
+  readonly name: string;
+  /** The one that applications log in with; by default, that of the source, or else a generated one. */
+  readonly password?: string | undefined;
+  /** Identifies the topology file that describes it. */
+  readonly mark?: string | undefined;
+}
+
+export interface Copied {
+  /** Of the new topology. */
+  readonly id: string;
+  readonly keys: number;
+  readonly summary: Text;
+  readonly remarks: readonly Text[];
+}
+
+/**
+ * Plans a new topology with a copy of another's data. The source is only read. If running it fails or is canceled,
+ * nothing is left behind.
+ * @throws Failure if the name is taken, or the source cannot be backed up now
+ */
+export async function proposeCopy(
+  app: Application,
+  source: TopologySnapshot,
+  { wanted, name, password: chosen, mark }: CopyRequest,
+): Promise<Proposal<Copied>> {
+  const { monitor, timeline } = app;
+  if (source.origin === 'discovered')
+    throw new Failure(text('{0} was not created by this extension, so it cannot be recreated', source.name), {
+      next: text('Back up its data, create a topology, and restore the backup into it.'),
+    });
+  const taken = monitor.store.topologies.map((topology) => topology.name);
+  const problem = nameProblem(name, taken);
+  if (problem) throw new Failure(text('{0} cannot be created', name), { next: problem });
+  await dataMasters(monitor, source.id);
+  // With the same master name and password, programs only need the new ports.
+  const masterName = wanted.shape === 'sentinel' && source.shape === 'sentinel' && masterNameOf(wanted);
+  const spec = await withFreePorts(app, { ...wanted, name, ...(masterName && { masterName }) });
+  const password = chosen ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
+  const { remarks, lines } = proposeCreation(app, spec, password);
+  const staysBehind = text(
+    '{0} keeps running. What programs write to it after the snapshot is not copied.',
+    source.name,
+  );
+  return {
+    title: text('Create {0} with a copy of the data of {1}?', name, source.name),
+    remarks: [...remarks, staysBehind],
+    lines,
+    async run(operation) {
+      let restored: Restored = { keys: 0, expired: 0 };
+      const id = await createTopology(app, spec, password, operation, undefined, {
+        file: mark,
+        async loadData(targetId) {
+          await monitor.relist();
+          restored = await copyData(app, source, await queryTopology(app, targetId), operation);
+        },
+      });
+      const { keys, remarks: found = [] } = restored;
+      const summary = text(
+        '{0} is ready, with the data of {1} (keys: {2})',
+        name,
+        source.name,
+        formatCount(keys),
+      );
+      timeline.note(id, {
+        severity: found.length > 0 ? 'warning' : 'good',
+        topic: 'data',
+        what: summary,
+        nodes: [],
+      });
+      const rename = mark ? [text('To use the file with the copy, set its “name” to “{0}”.', name)] : [];
+      return { id, keys, summary, remarks: [...found, staysBehind, ...rename] };
+    },
+  };
+}
+
+/** Copies through a backup, which stays in the list only if this process dies. */
+async function copyData(
+  app: Application,
+  source: TopologySnapshot,
+  target: TopologySnapshot,
+  operation: OperationContext,
+): Promise<Restored> {
+  const { monitor } = app;
+  const engine = await monitor.connect();
+  const { saved } = await listBackups(engine, operation.signal);
+  const shown = { doing: text('Copying the data of {0} to {1}', source.name, target.name) };
+  const backup = await runOperation(app, source, shown, operation, (own) =>
+    createBackup(monitor, source.id, suggestedBackupName(source.name, saved), own),
+  );
+  try {
+    return await runOperation(app, target, shown, operation, (own) =>
+      restoreBackup(monitor, backup, target.id, own),
+    );
+  } finally {
+    await discardBackup(monitor, engine, backup);
+  }
+}

@@ -1,10 +1,12 @@
 import type { Application } from '../app/application';
 import { diagnoseTopology } from '../app/diagnose';
 import { plainFailover, plainFinding, plainRepair, plainReshard, plainTopology } from '../app/plain-topology';
+import { proposeApply } from '../app/proposals/apply';
 import { proposeFailover } from '../app/proposals/failover';
 import { proposeReshard } from '../app/proposals/reshard';
 import { proposeCreation, proposeRemoval } from '../app/proposals/topology';
 import { repairTopology } from '../app/repair';
+import { changeRequest, plainApplied } from '../app/requested-changes';
 import { seedOf } from '../app/seed';
 import { listTopologies, openTopology, readTopology } from '../app/topologies';
 import { Failure } from '../domain/failure';
@@ -55,6 +57,11 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
         contextOf(options),
       );
       return plainTopology(await read(id), session.name);
+    },
+    async apply(id, changes, options) {
+      const { here, topology, operation } = await open(id, options);
+      const proposal = await proposeApply(here, topology, changeRequest(changes), operation);
+      return plainApplied(await proposal.run(operation));
     },
     async failOver(id, node, options) {
       const { here, topology, operation } = await open(id, options);

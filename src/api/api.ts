@@ -11,6 +11,7 @@ export function topologyLabApi(app: Application): TopologyLabApi {
     snapshot: async (...args) => (await calls()).snapshot(...args),
     findings: async (...args) => (await calls()).findings(...args),
     create: async (...args) => (await calls()).create(...args),
+    apply: async (...args) => (await calls()).apply(...args),
     failOver: async (...args) => (await calls()).failOver(...args),
     reshard: async (...args) => (await calls()).reshard(...args),
     repair: async (...args) => (await calls()).repair(...args),

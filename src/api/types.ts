@@ -24,6 +24,15 @@ export interface TopologyLabApi {
    */
   create(spec: TopologySpec, options?: CreateOptions): Promise<Topology>;
   /**
+   * Changes the size, settings or image of a topology created by this extension, while clients keep working.
+   * @param changes fields of a topology file. Omitted ones stay as they are; null resets one to its default.
+   */
+  apply(
+    id: string,
+    changes: Readonly<Record<string, unknown>>,
+    options?: ChangeOptions,
+  ): Promise<ApplyResult>;
+  /**
    * Fails over to a replica without losing an acknowledged write.
    * @param nodeId the replica to promote, or the master whose most up-to-date replica is to be promoted; required for
    * clusters
@@ -81,6 +90,18 @@ export interface TopologySpec {
   /** For example `redis:8`. */
   readonly image: string;
   readonly [field: string]: unknown;
+}
+
+export interface ApplyResult {
+  /** False if everything was as requested already. */
+  readonly changed: boolean;
+  /** The values are for display; empty if not set. */
+  readonly differences: readonly { readonly field: string; readonly from: string; readonly to: string }[];
+  /** In a sentence. */
+  readonly summary: string;
+  readonly notes: readonly string[];
+  /** The name of the backup that was taken before the image was changed. */
+  readonly backup: string | undefined;
 }
 
 export interface Topology {

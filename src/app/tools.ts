@@ -1,3 +1,4 @@
+import { applyTool } from './tools/apply';
 import { drillTool, failOverTool, repairTool, reshardTool } from './tools/changing';
 import type { ToolName } from './tools/inputs';
 import { createTool, removeTool } from './tools/lifecycle';
@@ -9,6 +10,7 @@ export const TOOLS: Readonly<Record<ToolName, AssistantTool>> = {
   list: listTool,
   read: readTool,
   create: createTool,
+  apply: applyTool,
   failOver: failOverTool,
   drill: drillTool,
   reshard: reshardTool,

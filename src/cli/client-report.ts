@@ -42,7 +42,7 @@ export function reporting(
   };
 }
 
-function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+export function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
   const outcome = say(programsOutcome(programs));
   if (programs.length === 0) return [outcome];
   const rows = programs.map((one) =>

@@ -98,6 +98,8 @@ export interface TestTopology extends AsyncDisposable {
   restart(node: string): Promise<void>;
   /** Moves slots of a cluster while clients keep working. */
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;
+  /** Changes its size, settings or image while clients keep working. Another image is rolled out node by node. */
+  apply(changes: TopologyChanges, options?: ChangeOptions): Promise<ApplyResult>;
   /** Breaks a node while clients write, undoes the fault, and reports what the clients noticed. */
   drill(request?: DrillRequest): Promise<DrillResult>;
   /**
@@ -132,6 +134,28 @@ export interface NodeStatus {
 export interface ChangeOptions {
   /** Goes ahead even if data would be lost, for example because the receiving node has no room for it. */
   readonly acceptLoss?: boolean;
+}
+
+/** Fields of a topology file. Omitted ones stay as they are; null resets one to its default. */
+export interface TopologyChanges
+  extends Pick<
+    TopologyOptions,
+    'image' | 'replicas' | 'sentinels' | 'masters' | 'downAfterMs' | 'nodeTimeoutMs' | 'extraConfig'
+  > {
+  /** Of each data node; null for no limit. */
+  readonly maxmemoryMb?: number | null;
+  readonly [field: string]: unknown;
+}
+
+export interface ApplyResult {
+  /** False if everything was as requested already. */
+  readonly changed: boolean;
+  /** The values are for display; empty if not set. */
+  readonly differences: readonly { readonly field: string; readonly from: string; readonly to: string }[];
+  /** In a sentence. */
+  readonly summary: string;
+  /** What else the user should know, such as a loss that was accepted. */
+  readonly notes: readonly string[];
 }
 
 /** Which slots to move where. Nodes are given by name. */

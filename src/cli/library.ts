@@ -1,18 +1,23 @@
 import { demandReachable } from '../app/access';
 import type { ClosableApplication } from '../app/application';
+import { deleteBackups } from '../app/backup';
 import { waitReady } from '../app/create';
 import type { NodeActionName } from '../app/node-actions';
 import { LOG_LINES, logLines, readNodeLogs } from '../app/node-logs';
 import { plainReshard, plainTopology } from '../app/plain-topology';
+import { proposeApply } from '../app/proposals/apply';
 import { proposeDrill } from '../app/proposals/drill';
 import { proposeFailover } from '../app/proposals/failover';
 import { proposeNodeAction } from '../app/proposals/nodes';
 import { proposeReshard } from '../app/proposals/reshard';
 import { withChosenPassword } from '../app/proposals/topology';
+import { changeRequest, plainApplied } from '../app/requested-changes';
 import { seedOf } from '../app/seed';
 import { selectContainerNodes } from '../app/select-node';
 import { createTemporary, type TemporaryTopology } from '../app/temporary-topology';
 import { openTopology } from '../app/topologies';
+import { listBackups } from '../docker/volumes';
+import type { Backup } from '../domain/backup';
 import { natMapOf } from '../domain/connection-code/connection-info';
 import { Failure } from '../domain/failure';
 import { silentLog } from '../domain/log';
@@ -21,7 +26,12 @@ import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { failureMessage, inCommands } from './advice';
 import { createApplication } from './application';
-import type { startTopology as StartTopology, TestTopology } from './library-types';
+import type {
+  ApplyResult,
+  startTopology as StartTopology,
+  TestTopology,
+  TopologyChanges,
+} from './library-types';
 import { say } from './output';
 import { plainDrill } from './plain-drill';
 import { randomName, specOf } from './topology-fields';
@@ -127,6 +137,8 @@ function testTopology(
           inCommands,
         ),
       ),
+    apply: (changes, { acceptLoss } = {}) =>
+      run((topology) => applyChanges(app, topology, changes, { ...operation, acceptLoss })),
     drill: (request = {}) =>
       run(async (topology) =>
         plainDrill(name, await (await proposeDrill(app, topology, request)).run(operation)),
@@ -141,6 +153,27 @@ function testTopology(
     remove,
     [Symbol.asyncDispose]: remove,
   };
+}
+
+/** Deletes the backup that a version change takes: nothing of a test's topology may outlive it. */
+async function applyChanges(
+  app: ClosableApplication,
+  topology: TopologySnapshot,
+  changes: TopologyChanges,
+  operation: OperationContext,
+): Promise<ApplyResult> {
+  const engine = await app.monitor.connect();
+  const backups = async (): Promise<Backup[]> =>
+    (await listBackups(engine)).saved.filter((backup) => backup.topology.id === topology.id);
+  const before = new Set((await backups()).map(({ id }) => id));
+  try {
+    const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
+    const { backup, notes, ...result } = plainApplied(await proposal.run(operation), inCommands);
+    return { ...result, notes: notes.filter((note) => backup === undefined || !note.includes(backup)) };
+  } finally {
+    const taken = (await backups()).filter(({ id }) => !before.has(id));
+    await deleteBackups(app.monitor, taken, operation);
+  }
 }
 
 /** Rethrows failures with all that they say in their message, which is what a test runner shows. */

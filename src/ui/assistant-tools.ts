@@ -40,7 +40,17 @@ export const offerTools = (context: CommandContext, extensionPath: string): Disp
 function registerTools(context: CommandContext): Disposable {
   // Editors that are derived from VS Code may lack this part of its API.
   if (typeof lm?.registerTool !== 'function') return new Disposable(() => {});
-  const names: ToolName[] = ['list', 'read', 'create', 'failOver', 'drill', 'reshard', 'repair', 'remove'];
+  const names: ToolName[] = [
+    'list',
+    'read',
+    'create',
+    'apply',
+    'failOver',
+    'drill',
+    'reshard',
+    'repair',
+    'remove',
+  ];
   return Disposable.from(
     ...names.map((name) =>
       lm.registerTool(

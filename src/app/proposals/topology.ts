@@ -123,7 +123,9 @@ async function demandAsRequested(
   { name, spec: made }: TopologySnapshot,
   asked: TopologyFields,
 ): Promise<void> {
-  const next = text('Omit these options to use it as it is, choose another name, or remove it first.');
+  const next = text(
+    'Omit these options to use it as it is, change it with “apply”, choose another name, or remove it first.',
+  );
   const others = made ? differingFields(made, asked) : [];
   if (others.length > 0)
     throw new Failure(text('{0} exists, but was not created with {1}', name, others.join(', ')), { next });

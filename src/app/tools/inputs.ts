@@ -3,7 +3,7 @@ import { Failure } from '../../domain/failure';
 import { NEWEST_REDIS } from '../../domain/official-images';
 import { text } from '../../domain/text';
 import { normalizeFields } from '../../domain/topology-fields';
-import { topologySchema } from '../../domain/topology-schema';
+import { SHAPES, topologySchema } from '../../domain/topology-schema';
 import { FAULT_NAMES } from '../fault-names';
 
 const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
@@ -35,6 +35,24 @@ export const TOOL_INPUTS = {
       z.string(),
       'Name of the Docker engine, as returned by redisTopology_list; default: the current one.',
     ),
+  }),
+  apply: z.strictObject({
+    topology,
+    ...z.omit(topologySchema, { name: true, firstPort: true, firstSentinelPort: true, seed: true }).shape,
+    shape: optional(
+      z.enum(SHAPES),
+      'Only replication can become sentinel in place; other changes need copyTo.',
+    ),
+    maxmemoryMb: optional(z.int().check(z.gte(0)), 'Memory limit of each data node, in MB; 0 for no limit.'),
+    extraConfig: optional(
+      z.array(z.string()),
+      'All extra configuration lines of the data nodes; they replace the current ones. No secrets.',
+    ),
+    copyTo: optional(
+      z.string(),
+      'Leaves the topology as it is, and creates a changed one of this name with a copy of its data. Needed for auth, appRights, tls and masterName.',
+    ),
+    acceptLoss,
   }),
   failOver: z.object({
     topology,
@@ -114,7 +132,7 @@ export function inputSchemaOf(name: ToolName): InputSchema {
 export function parseInput<Name extends ToolName>(name: Name, given: object | undefined): ToolInput<Name> {
   // Some models send null for what they omit.
   const present = Object.fromEntries(Object.entries(given ?? {}).filter(([, value]) => value !== null));
-  const input = name === 'create' ? normalizeFields(present) : present;
+  const input = name === 'create' || name === 'apply' ? normalizeFields(present) : present;
   const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
   if (!error) return data as ToolInput<Name>;
   throw new Failure(text('The input of the tool is not valid'), {

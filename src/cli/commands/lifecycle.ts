@@ -4,7 +4,7 @@ import { loadTopologyFile } from '../../app/load-topology-file';
 import { plainTopology } from '../../app/plain-topology';
 import { proposeNodeAction } from '../../app/proposals/nodes';
 import type { Proposal } from '../../app/proposals/proposal';
-import { proposeRemoval, proposeUp, type UpRequest } from '../../app/proposals/topology';
+import { proposeRemoval, proposeUp } from '../../app/proposals/topology';
 import { readTopology } from '../../app/topologies';
 import { BUILT_IN } from '../../docker/endpoint';
 import {
@@ -19,6 +19,7 @@ import { shellWord } from '../../domain/quoting';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { isTopologyFile } from '../../domain/topology-file-name';
+import { ofName } from '../../monitor/known-topologies';
 import { reachesContainers } from '../../monitor/reachability';
 import { failureLines } from '../advice';
 import { certificateFolder, removeEngine } from '../application';
@@ -26,7 +27,7 @@ import { type Invocation, perform } from '../invocation';
 import { DRY_RUN, example } from '../options';
 import { say } from '../output';
 import { showPlans } from '../plans';
-import { requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
+import { type CommandRequest, requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
 import { demandTopology, topologyFor } from '../topologies';
 
 export function addCommands(program: Command): void {
@@ -74,12 +75,17 @@ export function addCommands(program: Command): void {
     );
 }
 
-async function up(invocation: Invocation, request: UpRequest): Promise<void> {
+async function up(invocation: Invocation, request: CommandRequest): Promise<void> {
   const { app, out, operation, options } = invocation;
   const seed = request.seed && { ...request.seed, onLoaded: (summary: Text) => out.note(say(summary)) };
   const proposal = await proposeUp(app, { ...request, seed }, (note) => out.warn(note));
-  if (options.dryRun) return showPlans(invocation, proposal);
+  const present = ofName(app.monitor, request.spec.name);
+  if (options.dryRun) {
+    if (present?.state === 'complete') await warnOfDifferences(invocation, present.id, request);
+    return showPlans(invocation, proposal);
+  }
   const topology = await readTopology(app, await proposal.run(operation));
+  if (present) await warnOfDifferences(invocation, topology.id, request);
   const plain = plainTopology(topology, topology.engine);
   try {
     const { info, variables } = await accessForPrograms(app.monitor, topology.id, certificateFolder());
@@ -101,6 +107,20 @@ async function up(invocation: Invocation, request: UpRequest): Promise<void> {
     // Other commands reach it through its engine.
     out.result(plain, [`${topology.name} is ready.`, ...failureLines(error, topology.name)]);
   }
+}
+
+/** `up` never changes an existing topology, but must not let an edit of its file go unnoticed. */
+async function warnOfDifferences(
+  { app, out }: Invocation,
+  id: string,
+  { file }: CommandRequest,
+): Promise<void> {
+  if (!file) return;
+  const { differsFromFile } = await import('../../app/requested-changes');
+  const difference = await differsFromFile(app, id, file.fields);
+  if (!difference) return;
+  out.warn(difference);
+  out.note(`To apply the file: redis-topology-lab apply ${shellWord(file.path)}`);
 }
 
 /** Removes topologies with their data, or stops them. All are checked before the first is changed. */

@@ -67,8 +67,12 @@ const listTools = (): Tool[] =>
         ...inputSchema,
         properties: { ...inputSchema.properties, ...(asks && { confirm: CONFIRM }) },
       },
-      // Creating a topology pulls its image from a registry.
-      annotations: { readOnlyHint: !asks, destructiveHint: asks, openWorldHint: tool === 'create' },
+      // Creating or changing a topology may pull an image from a registry.
+      annotations: {
+        readOnlyHint: !asks,
+        destructiveHint: asks,
+        openWorldHint: tool === 'create' || tool === 'apply',
+      },
     };
   });
 

@@ -1,12 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text as textOf } from 'node:stream/consumers';
+import { Redis } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import { startTopology } from '../../../src/cli/library';
 import { countSlots } from '../../../src/domain/slots/slot-ranges';
 import { text } from '../../../src/domain/text';
 import { projectDir } from '../../lab/paths';
+import { savedVolumes } from '../backup/remains';
 import { Bed, work } from '../create/bed';
 
 const bed = new Bed();
@@ -79,4 +81,20 @@ test('a test chooses the password, moves slots, restarts a node, drills and read
   expect(drill.longestOutageMs).toBeGreaterThan(0);
   await redis.remove();
   await expect(redis.kill('master')).rejects.toThrow(`${redis.name} has been removed`);
+});
+
+test('a test changes the version under its client, and no backup outlives it', async () => {
+  const redis = await startTopology({ image: 'redis:7.0', replicas: 0 });
+  onTestFinished(() => redis.remove());
+  // The server is away for a moment.
+  const client = new Redis(redis.url, { maxRetriesPerRequest: null }).on('error', () => {});
+  onTestFinished(() => client.disconnect());
+  await client.set('kept', 'yes');
+  await expect(redis.apply({ firstPort: 7777 })).rejects.toThrow('only be set when a topology is created');
+  const applied = await redis.apply({ image: 'redis:8.0' });
+  expect(applied.differences).toEqual([{ field: 'image', from: 'redis:7.0', to: 'redis:8.0' }]);
+  expect(JSON.stringify(applied)).not.toMatch(/backup|backed up/i);
+  expect(await client.info('server')).toContain('redis_version:8.0');
+  expect(await client.get('kept')).toBe('yes');
+  expect(await savedVolumes(await bed.engine(), redis.name)).toEqual([]);
 });

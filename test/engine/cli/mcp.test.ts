@@ -3,6 +3,7 @@ import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js'
 import { afterAll, expect, test } from 'vitest';
 import { projectDir } from '../../lab/paths';
 import { Bed } from '../create/bed';
+import { succeed } from './command-line';
 
 const bed = new Bed();
 const client = new Client({ name: 'test', version: '1' });
@@ -33,7 +34,7 @@ const server = {
   >,
 };
 
-test('an assistant creates a cluster, has a master killed, reads the findings, and is always asked first', async () => {
+test('an assistant creates and changes a cluster, has a master killed, reads the findings, and is always asked first', async () => {
   await client.connect(new StdioClientTransport(server));
   const { tools } = await client.listTools();
   expect(tools.filter(({ annotations }) => annotations?.readOnlyHint).map(({ name }) => name)).toEqual([
@@ -54,6 +55,16 @@ test('an assistant creates a cluster, has a master killed, reads the findings, a
   const created = await call('create', { ...wanted, confirm: true });
   expect(created).toContain(`${name} is ready: `);
   expect(created).toContain('redis-topology-lab env');
+
+  const limit = { topology: name, maxmemoryMb: 64 };
+  expect(await call('apply', limit)).toMatch(/maxmemory.*Nothing has been changed/s);
+  expect(await call('apply', { ...limit, confirm: true })).not.toContain('ERROR');
+  expect(await succeed('cli', name, 'CONFIG', 'GET', 'maxmemory')).toContain(`${64 * 2 ** 20}`);
+  expect(await call('apply', { topology: name, maxmemoryMb: 0 })).toContain('64 → not set');
+  expect(await call('apply', { topology: name, tls: true })).toMatch(/^ERROR .* set copyTo\.$/);
+  expect(await call('apply', { topology: name, tls: true, copyTo: `${name}-2` })).toContain(
+    `Create ${name}-2 with a copy`,
+  );
 
   const victim = { topology: name, fault: 'kill' };
   expect(await call('drill', victim)).toContain('Nothing has been changed');

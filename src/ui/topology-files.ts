@@ -63,6 +63,7 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     const lenses = [
       can.has('finishable') && lens(t('Finish Creating'), 'redisTopologyLab.finishTopology', id),
       state === 'complete' && can.has('startableAll') && lens(t('Start'), 'redisTopologyLab.upFromFile', uri),
+      state === 'complete' && can.has('stoppableAll') && lens(t('Apply'), 'redisTopologyLab.applyFile', uri),
       can.has('stoppableAll') && lens(t('Stop'), 'redisTopologyLab.stopAll', id),
       lens(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
       lens(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
@@ -77,7 +78,7 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   }
 }
 
-/** Scheme of documents that show a spec; the text is in the query of their URI. */
+/** Scheme of documents that show a spec; the text is in the query of their URI, and its file in the fragment. */
 export const SPEC_SCHEME = 'redis-topology-spec';
 
 export function registerSpecDocuments(): Disposable {

@@ -3,7 +3,11 @@ import { commands, Uri, window, workspace } from 'vscode';
 import { bringUp, creationSummary, removalSummary, removeTopology, waitReady } from '../../app/create';
 import { fileMark } from '../../app/file-mark';
 import { actOnNodes, lossByStopping } from '../../app/node-actions';
+import { readDifferences } from '../../app/proposals/apply';
+import { CREATION_FIELDS, differsFromFile, fileRequest } from '../../app/requested-changes';
 import { type Seed, seedOf } from '../../app/seed';
+import { queryTopology } from '../../app/topologies';
+import type { Difference } from '../../domain/apply/apply-plan';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
@@ -11,6 +15,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { observedRole } from '../../domain/topology';
 import { type ParsedFile, parseTopologyFile, topologyFile } from '../../domain/topology-file';
 import { FILE_ENDING, FILE_GLOB, isTopologyFile } from '../../domain/topology-file-name';
 import { withAllowedSizes } from '../../domain/validate-spec';
@@ -19,9 +24,10 @@ import { findForFile } from '../../monitor/known-topologies';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { SPEC_SCHEME } from '../topology-files';
+import { reviewAndApply } from './apply';
 import { firstFolder, placeOf } from './chosen-files';
 import { confirmStop } from './confirm';
-import { inform, newPasswordNote, offerPassword } from './inform';
+import { inform, newPasswordNote, offerCommand, offerPassword } from './inform';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
@@ -58,12 +64,12 @@ async function readFile(uri: Uri): Promise<TopologyFile> {
 }
 
 function given(arg: unknown): Uri | undefined {
-  if (arg instanceof Uri) return arg;
+  if (arg instanceof Uri) return arg.scheme === SPEC_SCHEME ? Uri.parse(arg.fragment) : arg;
   return typeof arg === 'string' && arg.includes('://') ? Uri.parse(arg) : undefined;
 }
 
 function inFront(): Uri | undefined {
-  const uri = window.activeTextEditor?.document.uri;
+  const uri = given(window.activeTextEditor?.document.uri);
   return uri && isTopologyFile(uri.path) ? uri : undefined;
 }
 
@@ -163,6 +169,7 @@ export async function performTask(
     const here = await contextForFile(context, file);
     const { id, made } = await bringUp(here, spec, operation, mark, undefined, file.seed);
     if (made && spec.auth !== 'none') tellNewPassword(here.log, spec, id);
+    if (!made) await tellDifferences(here, id, file, operation);
     return;
   }
   const { topology, on } = await findForFile(context.sessions, spec.name, mark);
@@ -171,6 +178,7 @@ export async function performTask(
   } else {
     if (!topology) throw new Failure(text('There is no topology {0} yet', spec.name));
     await waitReady(contextOf(context, on), topology, operation);
+    await tellDifferences(contextOf(context, on), topology.id, file, operation);
   }
 }
 
@@ -230,6 +238,44 @@ export const upFromFile: Command = async (context, args) => {
   await reveal(id);
   if (made && spec.auth !== 'none') tellNewPassword(log, spec, id);
   else window.setStatusBarMessage(t('{0} is ready.', spec.name), 5000);
+  if (!made) await tellDifferences(here, id, file);
+};
+
+/** Starting a topology never changes it, but must not let an edit of its file go unnoticed. */
+async function tellDifferences(
+  context: CommandContext,
+  id: string,
+  { fields, uri }: TopologyFile,
+  task?: OperationContext,
+): Promise<void> {
+  const difference = await differsFromFile(context, id, fields);
+  if (!difference) return;
+  task?.step(text('{0} To change it, open the file and click Apply above its first line.', difference));
+  inform(
+    context.log,
+    localize(difference),
+    offerCommand(t('Apply…'), 'redisTopologyLab.applyFile', uri),
+    offerCommand(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
+  );
+}
+
+/** The topology of a file, as its nodes report it now, and the context for its engine. @throws Failure if there is none */
+async function topologyOf(
+  from: CommandContext,
+  { spec, mark }: TopologyFile,
+): Promise<{ context: CommandContext; topology: TopologySnapshot }> {
+  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
+  if (!topology) throw new Failure(text('There is no topology {0} yet', spec.name));
+  const context = contextOf(from, on);
+  return { context, topology: await queryTopology(context, topology.id) };
+}
+
+/** Changes a running topology to match its file. */
+export const applyFile: Command = async (from, args) => {
+  demandTrust();
+  const file = await fileAt(args);
+  const { context, topology } = await topologyOf(from, file);
+  await reviewAndApply(context, topology.id, fileRequest(file.fields), file.mark);
 };
 
 function tellNewPassword(log: Log, { name }: Spec, id: string): void {
@@ -261,30 +307,53 @@ export const saveAsFile: Command = async (from, args) => {
   await workspaceState.update(agreementKey(fileMark(document.uri)), whatRuns(spec));
 };
 
-/**
- * Compares a topology file with the current state of its topology, listing only settings that differ from the defaults.
- */
-export const showFileDifferences: Command = async ({ sessions }, args) => {
-  const { spec, mark } = await fileAt(args);
-  const { topology: found, on: monitor } = await findForFile(sessions, spec.name, mark);
-  if (!found) throw new Failure(text('There is no topology {0} yet', spec.name));
-  const topology = (await monitor.askAll(found.id)) ?? found;
-  const [asked, now] = [topologyFile(spec), topologyFile(specToRepeat(topology))];
-  if (asked === now) {
-    window.showInformationMessage(
-      t(
-        '{0} has the size and the original settings that its file describes. Settings changed on the nodes were not compared.',
-        spec.name,
-      ),
-    );
-    return;
-  }
-  const document = (path: string, content: string) =>
-    Uri.from({ scheme: SPEC_SCHEME, path: `/${path}.json`, query: content });
+/** Compares a topology file with what the nodes of its topology report, and offers to apply it. */
+export const showFileDifferences: Command = async (from, args) => {
+  const file = await fileAt(args);
+  const { context, topology } = await topologyOf(from, file);
+  const { name, nodes } = topology;
+  const differences = await readDifferences(context, topology, fileRequest(file.fields));
+  const verdict = [
+    differences.length === 0
+      ? t('No differences were found between {0} and its file.', name)
+      : t('{0} differs from its file.', name),
+    ...(nodes.every((node) => observedRole(node) !== undefined)
+      ? []
+      : [t('The settings of nodes that do not respond were not compared.')]),
+  ].join(' ');
+  if (differences.length === 0) return inform(context.log, verdict);
+  const document = (title: string, side: 'from' | 'to'): Uri =>
+    Uri.from({
+      scheme: SPEC_SCHEME,
+      path: `/${title}.txt`,
+      query: comparedFields(file, differences, side),
+      fragment: file.uri.toString(),
+    });
   await commands.executeCommand(
     'vscode.diff',
-    document(t('current'), now),
-    document(t('file'), asked),
-    t('{0}: current state ↔ file', spec.name),
+    document(t('current'), 'from'),
+    document(t('file'), 'to'),
+    t('{0}: current state ↔ file', name),
   );
+  inform(context.log, verdict, offerCommand(t('Apply…'), 'redisTopologyLab.applyFile', file.uri));
 };
+
+/** One side of a comparison: the file's fields, and others that differ. Not JSON, because the nodes may disagree. */
+function comparedFields(
+  { fields }: TopologyFile,
+  differences: readonly Difference[],
+  side: 'from' | 'to',
+): string {
+  const names = new Set([...Object.keys(fields), ...differences.map(({ field }) => field)]);
+  return [...names]
+    .filter((name) => !CREATION_FIELDS.includes(name))
+    .flatMap((name) => {
+      const differing = differences
+        .filter(({ field }) => field === name)
+        .map((one) =>
+          side === 'from' && one.from === one.to ? t('partly applied') : one[side] || t('not set'),
+        );
+      return (differing.length > 0 ? differing : [fields[name]].flat()).map((value) => `${name}: ${value}\n`);
+    })
+    .join('');
+}

@@ -67,7 +67,7 @@ function optionItems(draft: Draft): Choice<OptionId>[] {
   }));
 }
 
-type OptionId =
+export type OptionId =
   | 'firstPort'
   | 'firstSentinelPort'
   | 'password'
@@ -152,7 +152,7 @@ function said(words: string): Text {
 }
 
 /** The wizard step for an option. */
-function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
+export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
   switch (id) {
     case 'firstPort':
     case 'firstSentinelPort':

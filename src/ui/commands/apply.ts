@@ -1,0 +1,158 @@
+import { window } from 'vscode';
+import { type ApplyProposal, proposeApply } from '../../app/proposals/apply';
+import { proposeCopy } from '../../app/proposals/copy';
+import type { Question } from '../../app/proposals/proposal';
+import { programsDocument } from '../../app/reports/operation-reports';
+import { changeRequest, fromOtherFile } from '../../app/requested-changes';
+import { queryTopology } from '../../app/topologies';
+import { CannotChangeInPlace, describeDifference } from '../../domain/apply/apply-plan';
+import type { ApplyRequest } from '../../domain/apply/wanted-spec';
+import { specToRepeat } from '../../domain/current-spec';
+import { Cancelled } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import { programsOutcome } from '../../domain/programs/program-impact';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { joinTexts, type Text, text } from '../../domain/text';
+import { freeName } from '../../domain/validate-spec';
+import type { Command, CommandContext } from '../command-context';
+import { localize, t } from '../localize';
+import { askForChanges } from '../wizard/changes';
+import { type Draft, surroundingsOf } from '../wizard/draft';
+import { imageStep, nameStep } from '../wizard/name-image';
+import { askInTurn, type Step } from '../wizard/prompt';
+import { askingAboutLoss } from './accept-loss';
+import { inform, offerCommand, offerPassword } from './inform';
+import { pickTopology } from './pick';
+import { withNotificationProgress } from './progress';
+
+/** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
+export const changeSettings: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(
+    from,
+    args,
+    text('Select a topology to change'),
+    'replicable',
+  );
+  const current = specToRepeat(await queryTopology(context, topology.id));
+  const fields = await askForChanges(await surroundingsOf(context.monitor), current, args[1]);
+  await reviewAndApply(context, topology.id, changeRequest(fields));
+};
+
+/** Moves a running topology to another image, one node at a time. */
+export const changeVersion: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(
+    from,
+    args,
+    text('Select a topology to change'),
+    'replicable',
+  );
+  const running = [...new Set(topology.nodes.map(({ container }) => container.image))].join(', ');
+  const title = t('Change the version of {0} (now {1})', topology.name, running);
+  const { image } = await ask(
+    title,
+    imageStep(await surroundingsOf(context.monitor)),
+    specToRepeat(topology),
+  );
+  await reviewAndApply(context, topology.id, changeRequest({ image }));
+};
+
+/**
+ * Shows the plan for a change, and carries it out if the user agrees. Offers a copy for what cannot change in place.
+ * @param mark identifies the topology file that asks for it
+ * @throws Failure, Cancelled
+ */
+export async function reviewAndApply(
+  context: CommandContext,
+  id: string,
+  request: ApplyRequest,
+  mark?: string,
+): Promise<void> {
+  const { log, monitor } = context;
+  const topology = await queryTopology(context, id);
+  const { name, shape } = topology;
+  let proposal: ApplyProposal;
+  try {
+    proposal = await withProgress(context, t('Planning the changes to {0}', name), (operation) =>
+      proposeApply(context, topology, request, operation),
+    );
+  } catch (error) {
+    if (error instanceof CannotChangeInPlace) return offerCopy(context, topology, error, mark);
+    throw error;
+  }
+  if (proposal.changes)
+    await confirm(
+      { ...proposal, remarks: [...fileRemarks(topology, mark), ...proposal.remarks] },
+      t('Apply'),
+    );
+  const at = monitor.now();
+  const { summary, remarks, programs } = await withProgress(context, t('Changing {0}', name), proposal.run);
+  if (programs.length === 0) return inform(log, paragraph(summary, remarks));
+  const cause = text('Changing {0}', name);
+  inform(log, paragraph(summary, [...remarks, programsOutcome(programs)]), {
+    title: t('Show Report'),
+    run: () => context.showReport(localize(cause), programsDocument(name, { at, cause, shape, programs })),
+  });
+}
+
+function fileRemarks(topology: TopologySnapshot, mark: string | undefined): Text[] {
+  if (mark === undefined) return topology.file ? [text('Its topology file is not updated.')] : [];
+  const doubt = fromOtherFile(topology, mark);
+  return doubt ? [doubt] : [];
+}
+
+async function offerCopy(
+  context: CommandContext,
+  source: TopologySnapshot,
+  { wanted, differences }: CannotChangeInPlace,
+  mark: string | undefined,
+): Promise<void> {
+  const offer = {
+    title: text('{0} cannot be changed in place', source.name),
+    remarks: [text('These changes need a new topology, which can start with a copy of the data.')],
+    lines: differences.map(describeDifference),
+  };
+  await confirm(offer, t('Create a Copy…'));
+  const surroundings = await surroundingsOf(context.monitor);
+  const suggested = { ...wanted, name: freeName(source.name, await surroundings.takenNames()) };
+  const { name } = await ask(t('Create a copy of {0}', source.name), nameStep(surroundings), suggested);
+  const proposal = await proposeCopy(context, source, { wanted, name, mark });
+  await confirm(proposal, t('Create'));
+  const { id, summary, remarks } = await withProgress(context, t('Creating {0}', name), proposal.run);
+  await context.reveal(id);
+  inform(
+    context.log,
+    paragraph(summary, remarks),
+    offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
+    ...(wanted.auth === 'none' ? [] : [offerPassword(id)]),
+  );
+}
+
+/** Asks one of the wizard's questions. @throws Cancelled */
+async function ask(title: string, step: Step<Draft>, spec: Spec): Promise<Spec> {
+  const draft = await askInTurn({ title, within: true }, [step], { spec, password: undefined });
+  if (!draft) throw new Cancelled();
+  return draft.spec;
+}
+
+/** @throws Cancelled if the user declines */
+async function confirm({ title, remarks, lines }: Question, yes: string): Promise<void> {
+  const detail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
+  if ((await window.showWarningMessage(localize(title), { modal: true, detail }, yes)) !== yes)
+    throw new Cancelled();
+}
+
+/** Shows progress, and asks about a loss that the work refuses. */
+const withProgress = <T>(
+  { log }: CommandContext,
+  title: string,
+  work: (operation: OperationContext) => Promise<T>,
+): Promise<T> =>
+  askingAboutLoss((acceptLoss) =>
+    withNotificationProgress(log, title, true, (operation) => work({ ...operation, acceptLoss })),
+  );
+
+function paragraph(summary: Text, remarks: readonly Text[]): string {
+  const more = joinTexts(remarks, ' ');
+  return localize(more ? text('{0}. {1}', summary, more) : summary);
+}

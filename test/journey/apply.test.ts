@@ -1,0 +1,141 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
+import { expect } from 'vitest';
+import { createBackup } from '../../src/operations/backup/create-backup';
+import { exportBackup } from '../../src/operations/backup/export-backup';
+import { Bed, node, work } from '../engine/create/bed';
+import type { Ground } from './ground';
+import { journey } from './journey';
+import { rowOf, seeRow } from './tree';
+
+/** Has a real server write `dump.rdb` with one key into a folder. */
+async function writeSeed(ground: Ground, folder: string): Promise<void> {
+  const bed = new Bed();
+  try {
+    const source = await bed.create(
+      await bed.spec('replication', 'redis:7.0', { name: ground.name('seed'), replicas: 0 }),
+    );
+    await bed.run(
+      node(source, () => true),
+      'SET',
+      'seeded',
+      'yes',
+    );
+    const backup = await createBackup(bed.monitor, source.id, source.name, work());
+    await exportBackup(await bed.engine(), backup, folder, work());
+  } finally {
+    await bed.dispose();
+  }
+}
+
+/** The replies of all nodes. */
+async function askAll(ground: Ground, name: string, ...command: string[]): Promise<string[]> {
+  const { nodes } = await ground.look(name);
+  return Promise.all(nodes.map(async (one) => String(await ground.run(one, ...command))));
+}
+
+journey('a seeded file is created, edited, compared and applied', 'apply-file', async (me) => {
+  const { workbench, ground, editor, picture } = me;
+  const { page, quickInput } = workbench;
+  const lens = (title: string): Locator =>
+    page.locator('.codelens-decoration a').getByText(title, { exact: true });
+  const name = await ground.claim(ground.name('file'));
+  const folder = editor.server.profile.workspaceDir;
+  await writeSeed(ground, join(folder, 'data'));
+  const { firstPort } = ground.ports();
+  const fields = { shape: 'replication', image: 'redis:8.0', firstPort, seed: 'data/dump.rdb', replicas: 0 };
+  writeFileSync(join(folder, `${name}.redis-topology.json`), JSON.stringify(fields, null, 2));
+  await workbench.runCommand('Go to File...');
+  await quickInput.fill(name);
+  await quickInput.choose(`${name}.redis-topology.json`);
+  await lens('Create').click();
+  await workbench.answerDialog(/It starts with the data in .*dump\.rdb/, 'Create');
+  await lens('Apply').waitFor();
+  expect(await askAll(ground, name, 'GET', 'seeded')).toEqual(['yes']);
+
+  await page.locator('.view-line', { hasText: '"replicas"' }).click();
+  await page.keyboard.press('End');
+  await page.keyboard.press('Backspace');
+  await page.keyboard.insertText('1, "maxmemoryMb": 64');
+  await page.keyboard.press('Control+S');
+  await workbench.runCommand('Redis Topologies: Create or Start from File');
+  await workbench.notification(/differs from its file .*replicas: 0 → 1/).waitFor();
+  await picture('1-differs');
+  await workbench.clearNotifications();
+  await lens('Apply').click();
+  await workbench.dialog('replicas: 0 → 1').waitFor();
+  await picture('2-plan');
+  await workbench.answerDialog('replicas: 0 → 1', 'Apply');
+  await workbench.notification(`Changed ${name}`).waitFor();
+  await picture('3-applied');
+  const limit = `maxmemory,${64 * 2 ** 20}`;
+  expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
+  await workbench.clearNotifications();
+
+  await askAll(ground, name, 'CONFIG', 'SET', 'maxmemory', '70mb');
+  await lens('Show Differences').click();
+  await page
+    .locator('.view-line', { hasText: /maxmemoryMb:\s70/ })
+    .first()
+    .waitFor();
+  await picture('4-differences');
+  await workbench.clickAction(page.locator('.editor-actions'), 'Apply Topology File…');
+  await workbench.answerDialog('70 → 64', 'Apply');
+  await workbench.notification(`Changed ${name}`).waitFor();
+  expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
+});
+
+journey('settings and version are changed, and TLS comes with a copy', 'apply-change', async (me) => {
+  const { workbench, ground, picture } = me;
+  const { quickInput } = workbench;
+  const topology = await ground.make('replication', { replicas: 1 }, { image: 'redis:7.0' });
+  const { name } = topology;
+  await ground.run(
+    node(topology, ({ index }) => index === 0),
+    'SET',
+    'kept',
+    'yes',
+  );
+  await seeRow(workbench, name, 'healthy');
+
+  await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Change Settings…');
+  await quickInput.choose('Memory limit');
+  await quickInput.message().getByText('maxmemory').waitFor();
+  await quickInput.answer('48');
+  await quickInput.row('Review and Apply…').waitFor();
+  await picture('1-settings');
+  await quickInput.accept();
+  await workbench.answerDialog('not set → 48', 'Apply');
+  await workbench.notification(`Changed ${name}`).waitFor();
+  await workbench.clearNotifications();
+
+  await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Change Version…');
+  await quickInput.row('redis:8.0').first().waitFor();
+  await picture('2-images');
+  await quickInput.choose('redis:8.0');
+  await workbench.dialog('redis:7.0 → redis:8.0').waitFor();
+  await picture('3-version-plan');
+  await workbench.answerDialog('redis:7.0 → redis:8.0', 'Apply');
+  await workbench.notification(`Changed ${name}`).waitFor();
+  await picture('4-upgraded');
+  const upgraded = expect.stringMatching(/redis_version:8\.0.*maxmemory_human:48\.00M/s);
+  expect(await askAll(ground, name, 'INFO')).toEqual([upgraded, upgraded]);
+  await workbench.clearNotifications();
+
+  const copy = await ground.claim(`${name}-2`);
+  await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Change Settings…');
+  await quickInput.choose('TLS');
+  await quickInput.choose('TLS only');
+  await quickInput.choose('Review and Apply…');
+  await workbench.dialog('cannot be changed in place').waitFor();
+  await picture('5-not-in-place');
+  await workbench.answerDialog('cannot be changed in place', 'Create a Copy…');
+  await quickInput.step(`Create a copy of ${name}`);
+  await quickInput.accept();
+  await workbench.answerDialog(`Create ${copy} with a copy`, 'Create');
+  await workbench.notification(`${copy} is ready`).waitFor();
+  await picture('6-copied');
+  expect((await ground.look(copy)).spec).toMatchObject({ tls: true, image: 'redis:8.0', maxmemoryMb: 48 });
+  expect(await askAll(ground, copy, 'GET', 'kept')).toEqual(['yes', 'yes']);
+});

@@ -134,6 +134,7 @@ export class Listing {
   /** Lists the containers and the changed specs soon. */
   catchUp(): void {
     this.#applied = undefined;
+    this.#unmarked.clear();
     this.soon();
   }
 

@@ -3,11 +3,18 @@ import { Failure } from '../failure';
 import { type NodeChange, pendingNodes } from '../restart/restart-plan';
 import type { Memory } from '../room';
 import { openSlots } from '../slots/slot-owners';
+import { formatSlots, rangesOf } from '../slots/slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { observedRole } from '../topology';
 import { userAction } from '../user-actions';
-import { type ApplyPlan, type ApplyStep, CannotChangeInPlace, type Difference } from './apply-plan';
+import {
+  type ApplyPlan,
+  type ApplyStep,
+  CannotChangeInPlace,
+  type Difference,
+  type SizeStep,
+} from './apply-plan';
 import { differencesFrom, goalOf } from './differences';
 import { planSize, releasedNodes, withoutReleased } from './plan-size';
 import {
@@ -46,7 +53,19 @@ export function reachableGoal(topology: TopologySnapshot, request: ApplyRequest)
   if (impossible.length > 0) throw new CannotChangeInPlace(goal.wanted, impossible);
   // An interrupted restart begins by starting its node, and then checks the others.
   if (!topology.unfinishedChange?.restarting) demandSteady(topology);
+  if (!topology.unfinishedChange) demandNothingHalfDone(topology);
   return goal;
+}
+
+/** Whether to finish or to undo what another operation has begun is for the user to decide. @throws Failure */
+function demandNothingHalfDone(topology: TopologySnapshot): void {
+  const joining = topology.joining?.map(({ name }) => name).join(', ');
+  if (joining) throw new Failure(text('{0} is still being added: finish or remove it first', joining));
+  const open = openSlots(topology);
+  if (open.length > 0)
+    throw new Failure(
+      text('Slots {0} are open: finish or undo the current migration first.', formatSlots(rangesOf(open))),
+    );
 }
 
 /** A node that missed a change would bring the old state back. @throws Failure */
@@ -103,12 +122,9 @@ export function planApply(running: Running, goal: Goal, settings: readonly Wante
 
   const remaining = withoutReleased(topology);
   const size = planSize(remaining, goal);
-  // Data may fit under a lower limit only once new shards have taken their share.
-  const limitWaits =
-    size.some((step) => step.kind === 'moveSlots' && step.drained.length === 0) &&
-    [...running.memory.values()].some(({ limit }) => isTighter(Number(live.get('maxmemory')), limit));
+  const late = lateSettings(running, live, size);
   const configure = (isLate: boolean): ApplyStep[] => {
-    const values = new Map([...live].filter(([name]) => (limitWaits && name === 'maxmemory') === isLate));
+    const values = new Map([...live].filter(([name]) => late.includes(name) === isLate));
     return values.size > 0 ? [{ kind: 'configure', values }] : [];
   };
   const options = sentinelOptions(running, goal);
@@ -145,8 +161,21 @@ export function planApply(running: Running, goal: Goal, settings: readonly Wante
     settings,
     differences: [...known, ...drifted],
     steps,
-    losses: lossesOf(running, goal, live),
+    losses: lossesOf(running, size, live),
   };
+}
+
+/** The settings that would stop writes or evict keys until the new nodes are there. */
+function lateSettings({ data }: Running, wanted: Values, size: readonly SizeStep[]): string[] {
+  const ifStricter = (name: string, isStricter: (to: number, from: number) => boolean): string[] =>
+    data.some(({ values }) => isStricter(Number(wanted.get(name)), Number(values.get(name)))) ? [name] : [];
+  const spreads = size.some((step) => step.kind === 'moveSlots' && step.drained.length === 0);
+  const gainsReplicas = size.some(({ kind }) => kind === 'addReplica' || kind === 'addShard');
+  const quorums = gainsReplicas ? ['min-replicas-to-write', 'min-slaves-to-write'] : [];
+  return [
+    ...(spreads ? ifStricter('maxmemory', isTighter) : []),
+    ...quorums.flatMap((name) => ifStricter(name, (to, from) => to > from)),
+  ];
 }
 
 const differs = (nodes: readonly NodeSettings[], name: string, value: string): boolean =>
@@ -214,12 +243,10 @@ function announceSteps(
 }
 
 /** Assumes that the data ends up evenly spread if slots move. Each step checks again with the real figures. */
-function lossesOf({ topology, memory }: Running, { wanted }: Goal, values: Values): Text[] {
-  const masters = wanted.shape === 'cluster' ? wanted.masters : memory.size;
-  const share = [...memory.values()].reduce((sum, { data }) => sum + data, 0) / masters;
-  const slotsMove = masters !== memory.size || topology.unfinishedChange?.rebalance;
-  return [...memory].flatMap(
-    ([name, now]) =>
-      memoryLoss(name, slotsMove ? { ...now, used: now.used - now.data + share } : now, values) ?? [],
-  );
+function lossesOf({ memory }: Running, size: readonly SizeStep[], values: Values): Text[] {
+  const move = size.find((step) => step.kind === 'moveSlots');
+  const total = [...memory.values()].reduce((sum, { data }) => sum + data, 0);
+  return [...memory]
+    .filter(([name]) => !move?.drained.some((node) => node.name === name))
+    .flatMap(([name, now]) => memoryLoss(name, now, values, move && total / move.masters - now.data) ?? []);
 }

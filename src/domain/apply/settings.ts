@@ -93,14 +93,20 @@ export const isTighter = (limit: number, than: number): boolean => limit > 0 && 
 const FULL = 0.95;
 
 /** What a master loses or refuses under new settings; undefined if its data fits, or if it is no worse off. */
-export function memoryLoss(node: string, memory: Memory, wanted: Values): Text | undefined {
+export function memoryLoss(
+  node: string,
+  memory: Memory,
+  wanted: Values,
+  incomingBytes = 0,
+): Text | undefined {
   const limit = Number(wanted.get('maxmemory') ?? memory.limit);
   const policy = wanted.get('maxmemory-policy') ?? memory.policy;
   const reach = (name: string): number =>
     ['noeviction', 'volatile', 'allkeys'].findIndex((kind) => name.startsWith(kind));
-  const isWorse = isTighter(limit, memory.limit) || reach(policy) > reach(memory.policy);
-  if (!isWorse || limit === 0 || memory.used <= limit * FULL) return undefined;
-  const sizes = [node, formatBytes(memory.used), formatBytes(limit)];
+  const used = memory.used + incomingBytes;
+  const isWorse = incomingBytes > 0 || isTighter(limit, memory.limit) || reach(policy) > reach(memory.policy);
+  if (!isWorse || limit === 0 || used <= limit * FULL) return undefined;
+  const sizes = [node, formatBytes(used), formatBytes(limit)];
   return policy === 'noeviction'
     ? text('{0} needs about {1}. With a limit of {2}, it would reject writes.', ...sizes)
     : text('{0} needs about {1}. With a limit of {2}, it would evict keys ({3}).', ...sizes, policy);

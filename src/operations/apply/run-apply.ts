@@ -13,7 +13,7 @@ import { assertChecks } from '../../domain/checks';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled, Failure, throwIfCancelled } from '../../domain/failure';
 import { LossRefused, refuseLoss } from '../../domain/loss';
-import type { MigrationResult } from '../../domain/migration/migration-progress';
+import { type MigrationResult, migrationLine } from '../../domain/migration/migration-progress';
 import { slotsByMaster } from '../../domain/migration/moves';
 import { monitoredName } from '../../domain/node-health';
 import type { OperationContext } from '../../domain/operation-context';
@@ -98,7 +98,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
       await monitor.relist();
       return [];
     case 'finishMigration':
-      return remarksOf(await finishMigration(monitor, migrations, id, operation, budgetMs));
+      return migrating(run, () => finishMigration(monitor, migrations, id, operation, budgetMs));
     case 'restart': {
       await record.note({ restarting: true, image: step.change.image });
       const { backup, notes } = await rollingRestart(monitor, id, step.change, operation, run.checked);
@@ -131,7 +131,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
       const shares = planShares(slotsByMaster(await onceSlotsRest(monitor, id, operation)), step.drained);
       if (shares.kind === 'cannot') throw new Failure(shares.why);
       if (shares.kind === 'nothing') return [];
-      return remarksOf(await moveSlots(monitor, migrations, id, shares.moves, { budgetMs }, operation));
+      return migrating(run, () => moveSlots(monitor, migrations, id, shares.moves, { budgetMs }, operation));
     }
     case 'remove':
       return remove(run, step.nodes);
@@ -181,7 +181,19 @@ async function remove(
 const volumesOf = (nodes: readonly NodeSnapshot[]): string[] =>
   nodes.flatMap(({ container }) => container.volumeName ?? []);
 
-function remarksOf({ outcome, remarks }: MigrationResult): readonly Text[] {
+/** Reports each tenth of a migration as a step. @returns its remarks */
+async function migrating(
+  { migrations, plan, operation }: Run,
+  act: () => Promise<MigrationResult>,
+): Promise<readonly Text[]> {
+  let reported = 0;
+  const unsubscribe = migrations.onChange(() => {
+    const progress = migrations.of(plan.topology.id);
+    if (!progress || progress.slotsDone - reported <= progress.slotsTotal / 10) return;
+    reported = progress.slotsDone;
+    operation.step(migrationLine(progress));
+  });
+  const { outcome, remarks } = await act().finally(unsubscribe);
   if (outcome === 'cancelled') throw new Cancelled();
   return remarks;
 }

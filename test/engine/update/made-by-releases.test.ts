@@ -6,6 +6,7 @@ import type { Memento } from 'vscode';
 import { applicationOn } from '../../../src/app/application';
 import { deleteBackups, restoreBackup } from '../../../src/app/backup';
 import { removeTopology } from '../../../src/app/create';
+import { proposeApply } from '../../../src/app/proposals/apply';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { verifyTopology } from '../../../src/app/repair';
 import { readTopology } from '../../../src/app/topologies';
@@ -51,7 +52,7 @@ test.each([
   ['1.0.0', 'aaa90f8'],
   ['1.1.0', 'ab0aab8'],
 ])(
-  'topologies of all shapes that %s made open with their data, backups and activity',
+  'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   { timeout: 300_000 },
   async (version, commit) => {
     const bed = new Bed();
@@ -96,6 +97,11 @@ test.each([
       expect(await onKeys('GETDEL')).toEqual(values);
       await restoreBackup(app, selectBackup(await backups(), name), topology, work());
       expect(await onKeys('GET')).toEqual(values);
+
+      const edited = { fields: { ...specs[i], maxmemoryMb: 80 }, omitted: 'default' } as const;
+      const { differences } = await (await proposeApply(app, topology, edited, work())).run(work());
+      expect(differences).toMatchObject([{ field: 'maxmemoryMb' }]);
+      expect((await readTopology(app, name)).spec).toEqual(edited.fields);
     }
   },
 );

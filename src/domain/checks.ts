@@ -6,7 +6,17 @@ export interface Check {
   readonly what: Text;
   readonly outcome: 'passed' | 'failed';
   readonly evidence: readonly string[];
+  /** The commands and replies that decided the outcome. */
+  readonly exchanges?: readonly Exchange[];
 }
+
+export interface Exchange {
+  readonly node: string;
+  readonly command: readonly string[];
+  readonly reply: QuotedReply;
+}
+
+export type QuotedReply = string | number | null | { readonly error: string } | readonly QuotedReply[];
 
 /** @throws Failure for the first failed check, with its evidence */
 export function assertChecks(checks: readonly Check[]): void {

@@ -1,16 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Check } from '../../domain/checks';
+import type { Check, Exchange } from '../../domain/checks';
 import { errorMessage, throwIfCancelled } from '../../domain/failure';
-import { configSignature } from '../../domain/parse/cluster-nodes';
+import { clusterView, configSignature } from '../../domain/parse/cluster-nodes';
 import { parseInfo } from '../../domain/parse/info';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { keyInSlots } from '../../domain/slots/key-slot';
 import { countSlots, type SlotRange } from '../../domain/slots/slot-ranges';
-import type { ClusterPeer } from '../../domain/snapshot';
+import type { ClusterPeer, ClusterView } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
-import { addressForPeers, isAt, type NodeHandle, readClusterView } from '../node-handle';
+import { addressForPeers, isAt, type NodeHandle } from '../node-handle';
+import { Transcript } from './transcript';
 
 /** The result of a check: its evidence, and whether it passed. */
 interface CheckResult {
@@ -27,16 +28,22 @@ export async function checkUntil(
   what: Text,
   patienceMs: number,
   signal: AbortSignal,
-  find: () => Promise<CheckResult>,
+  find: (transcript: Transcript) => Promise<CheckResult>,
 ): Promise<Check> {
   const end = Date.now() + patienceMs;
   for (;;) {
     throwIfCancelled(signal);
-    const found = await find().catch(
+    const transcript = new Transcript();
+    const found = await find(transcript).catch(
       (error: unknown): CheckResult => ({ passed: false, evidence: [errorMessage(error)] }),
     );
     if (found.passed || Date.now() >= end) {
-      return { what, outcome: found.passed ? 'passed' : 'failed', evidence: found.evidence };
+      return {
+        what,
+        outcome: found.passed ? 'passed' : 'failed',
+        evidence: found.evidence,
+        exchanges: transcript.exchanges,
+      };
     }
     await sleep(25);
   }
@@ -49,17 +56,16 @@ export async function proveCluster(
   signal: AbortSignal,
   writes = true,
 ): Promise<Check[]> {
-  const views = () => Promise.all(nodes.map(async (m) => ({ m, view: await readClusterView(m) })));
   const whole = await Promise.all([
-    checkUntil(text('Every node reports cluster_state:ok'), patienceMs, signal, async () => {
-      const all = await views();
+    checkUntil(text('Every node reports cluster_state:ok'), patienceMs, signal, async (transcript) => {
+      const all = await readViews(nodes, transcript, CLUSTER_INFO);
       return {
         passed: all.every((v) => v.view.state === 'ok'),
         evidence: all.map((v) => `${v.m.name}: ${v.view.state}`),
       };
     }),
-    checkUntil(text('All nodes agree about slot ownership'), patienceMs, signal, async () => {
-      const all = await views();
+    checkUntil(text('All nodes agree about slot ownership'), patienceMs, signal, async (transcript) => {
+      const all = await readViews(nodes, transcript, CLUSTER_NODES);
       const signatures = new Set(all.map((v) => configSignature(v.view)));
       return {
         passed: signatures.size === 1,
@@ -74,8 +80,9 @@ export async function proveCluster(
       text('All 16384 slots are covered, and all config epochs differ'),
       patienceMs,
       signal,
-      async () => {
-        const owners = ((await views())[0]?.view.peers ?? []).filter((p) => p.slots.length > 0);
+      async (transcript) => {
+        const [first] = await readViews(nodes.slice(0, 1), transcript, CLUSTER_NODES);
+        const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
         const failing = owners.filter(isFailing);
         const slots = owners.reduce((sum, p) => sum + countSlots(p.slots), 0);
         const epochs = owners.map((p) => p.configEpoch);
@@ -91,13 +98,32 @@ export async function proveCluster(
       },
     ),
   ]);
-  return [...whole, ...(await proveShards(await views(), patienceMs, signal, writes))];
+  const views = await readViews(nodes, new Transcript(), CLUSTER_NODES);
+  return [...whole, ...(await proveShards(views, patienceMs, signal, writes))];
 }
 
 /** A failed owner keeps its slots until a replica takes over, but does not serve them. */
 const isFailing = ({ flags }: ClusterPeer): boolean => flags.includes('fail') || flags.includes('fail?');
 
-type Viewed = { readonly m: NodeHandle; readonly view: Awaited<ReturnType<typeof readClusterView>> };
+type Viewed = { readonly m: NodeHandle; readonly view: ClusterView };
+
+const CLUSTER_NODES = ['CLUSTER', 'NODES'];
+
+const CLUSTER_INFO = ['CLUSTER', 'INFO'];
+
+function readViews(
+  nodes: readonly NodeHandle[],
+  transcript: Transcript,
+  quoted: string[],
+): Promise<Viewed[]> {
+  return Promise.all(
+    nodes.map(async (m) => {
+      const replies = await transcript.batch(m, [CLUSTER_NODES, CLUSTER_INFO], [quoted]);
+      for (const reply of replies) if (reply instanceof ServerError) throw reply;
+      return { m, view: clusterView(String(replies[0]), String(replies[1])) };
+    }),
+  );
+}
 
 async function proveShards(
   views: readonly Viewed[],
@@ -132,20 +158,25 @@ export function proveLinks(
   patienceMs: number,
   signal: AbortSignal,
 ): Promise<Check> {
-  return checkUntil(text('Every replica is connected to {0}', master.name), patienceMs, signal, async () => {
-    const found = await Promise.all(
-      replicas.map(async (r) => {
-        const info = parseInfo(String(await r.connection.run(['INFO', 'replication'])));
-        const of = `${info.get('master_host')}:${info.get('master_port')}`;
-        const linked = info.get('master_link_status') === 'up' && isAt(master, of);
-        return {
-          linked,
-          line: `${r.name}: ${info.get('role')} of ${of}, link ${info.get('master_link_status') ?? '-'}`,
-        };
-      }),
-    );
-    return { passed: found.every((f) => f.linked), evidence: found.map((f) => f.line) };
-  });
+  return checkUntil(
+    text('Every replica is connected to {0}', master.name),
+    patienceMs,
+    signal,
+    async (transcript) => {
+      const found = await Promise.all(
+        replicas.map(async (r) => {
+          const info = parseInfo(String(await transcript.run(r, ['INFO', 'replication'])));
+          const of = `${info.get('master_host')}:${info.get('master_port')}`;
+          const linked = info.get('master_link_status') === 'up' && isAt(master, of);
+          return {
+            linked,
+            line: `${r.name}: ${info.get('role')} of ${of}, link ${info.get('master_link_status') ?? '-'}`,
+          };
+        }),
+      );
+      return { passed: found.every((f) => f.linked), evidence: found.map((f) => f.line) };
+    },
+  );
 }
 
 /**
@@ -162,20 +193,32 @@ export async function proveWrite(
   const value = randomUUID();
   const name = `redis-topology-lab:probe:${value}:`;
   const key = slots ? keyInSlots(name, slots) : name;
-  let written = false;
-  const check = await checkUntil(readWhere(master, replicas.length), patienceMs, signal, async () => {
-    if (!written) {
-      await master.connection.run(['SET', key, value, 'EX', String(PROBE_LIVES_S)]);
-      written = true;
-    }
-    const found = await Promise.all(
-      replicas.map(async (r) => ({ name: r.name, got: await readOn(r, key, slots !== undefined) })),
-    );
-    const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
-    return { passed: found.every((f) => f.got === value), evidence: [`SET on ${master.name}: OK`, ...lines] };
-  });
-  if (written) await master.connection.run(['DEL', key]);
-  return check;
+  let written: Exchange | undefined;
+  const check = await checkUntil(
+    readWhere(master, replicas.length),
+    patienceMs,
+    signal,
+    async (transcript) => {
+      if (!written) {
+        const command = ['SET', key, value, 'EX', String(PROBE_LIVES_S)];
+        written = { node: master.name, command, reply: await master.connection.run(command) };
+      }
+      const found = await Promise.all(
+        replicas.map(async (r) => ({
+          name: r.name,
+          got: await readOn(transcript, r, key, slots !== undefined),
+        })),
+      );
+      const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
+      return {
+        passed: found.every((f) => f.got === value),
+        evidence: [`SET on ${master.name}: OK`, ...lines],
+      };
+    },
+  );
+  if (!written) return check;
+  await master.connection.run(['DEL', key]);
+  return { ...check, exchanges: [written, ...(check.exchanges ?? [])] };
 }
 
 function readWhere({ name }: NodeHandle, replicas: number): Text {
@@ -185,9 +228,14 @@ function readWhere({ name }: NodeHandle, replicas: number): Text {
     : text('A key written on {0} can be read on each of its {1} replicas', name, replicas);
 }
 
-async function readOn(replica: NodeHandle, key: string, cluster: boolean): Promise<string> {
+async function readOn(
+  transcript: Transcript,
+  replica: NodeHandle,
+  key: string,
+  cluster: boolean,
+): Promise<string> {
   const commands = cluster ? [['READONLY'], ['GET', key], ['READWRITE']] : [['GET', key]];
-  const reply = (await replica.connection.batch(commands))[cluster ? 1 : 0];
+  const reply = (await transcript.batch(replica, commands))[cluster ? 1 : 0];
   return reply instanceof ServerError ? reply.message : String(reply ?? '(nil)');
 }
 
@@ -212,9 +260,12 @@ export function proveSentinels(
   signal: AbortSignal,
   writes = true,
 ): Promise<Check[]> {
-  const onEach = (what: Check['what'], test: (s: NodeHandle) => Promise<{ ok: boolean; line: string }>) =>
-    checkUntil(what, patienceMs, signal, async (): Promise<CheckResult> => {
-      const found = await Promise.all(sentinels.map(async (s) => ({ s, ...(await test(s)) })));
+  const onEach = (
+    what: Check['what'],
+    test: (s: NodeHandle, transcript: Transcript) => Promise<{ ok: boolean; line: string }>,
+  ) =>
+    checkUntil(what, patienceMs, signal, async (transcript): Promise<CheckResult> => {
+      const found = await Promise.all(sentinels.map(async (s) => ({ s, ...(await test(s, transcript)) })));
       // Without any sentinels the check fails.
       const passed = found.length > 0 && found.every((f) => f.ok);
       return { passed, evidence: found.map((f) => `${f.s.name}: ${f.line}`) };
@@ -223,26 +274,35 @@ export function proveSentinels(
   return Promise.all([
     ...(master
       ? [
-          onEach(text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(master)), async (s) => {
-            const at = await s.connection.run(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
-            const line = Array.isArray(at) ? at.join(':') : String(at);
-            // With a wrong password, a sentinel knows the master's address but considers it down.
-            const flags = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
-            const isDown = /\b[so]_down\b/.test(flags);
-            return { ok: isAt(master, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
-          }),
+          onEach(
+            text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(master)),
+            async (s, transcript) => {
+              const at = await transcript.run(s, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
+              const line = Array.isArray(at) ? at.join(':') : String(at);
+              // With a wrong password, a sentinel knows the master's address but considers it down.
+              const flags =
+                fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
+              const isDown = /\b[so]_down\b/.test(flags);
+              return { ok: isAt(master, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
+            },
+          ),
         ]
       : []),
-    onEach(text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others), async (s) => {
-      const f = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]));
-      const [r, o] = [Number(f?.get('num-slaves')), Number(f?.get('num-other-sentinels'))];
-      return { ok: r === replicas && o === others, line: `${r}, ${o}` };
-    }),
-    onEach(text('Every sentinel can reach a quorum'), (s) => words(s, ['SENTINEL', 'CKQUORUM', name])),
+    onEach(
+      text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others),
+      async (s, transcript) => {
+        const f = fieldsOf(await transcript.run(s, ['SENTINEL', 'MASTER', name]));
+        const [r, o] = [Number(f?.get('num-slaves')), Number(f?.get('num-other-sentinels'))];
+        return { ok: r === replicas && o === others, line: `${r}, ${o}` };
+      },
+    ),
+    onEach(text('Every sentinel can reach a quorum'), (s, transcript) =>
+      words(transcript, s, ['SENTINEL', 'CKQUORUM', name]),
+    ),
     ...(writes
       ? [
-          onEach(text('Every sentinel can save its configuration'), (s) =>
-            words(s, ['SENTINEL', 'FLUSHCONFIG']),
+          onEach(text('Every sentinel can save its configuration'), (s, transcript) =>
+            words(transcript, s, ['SENTINEL', 'FLUSHCONFIG']),
           ),
         ]
       : []),
@@ -250,8 +310,12 @@ export function proveSentinels(
 }
 
 /** Runs a command whose reply starts with OK on success. */
-async function words(node: NodeHandle, command: readonly string[]): Promise<{ ok: boolean; line: string }> {
-  const [reply] = await node.connection.batch([command]);
+async function words(
+  transcript: Transcript,
+  node: NodeHandle,
+  command: readonly string[],
+): Promise<{ ok: boolean; line: string }> {
+  const [reply] = await transcript.batch(node, [command]);
   const line = reply instanceof ServerError ? reply.message : String(reply);
   return { ok: line.startsWith('OK'), line };
 }

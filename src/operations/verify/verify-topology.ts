@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Shape } from '../../domain/spec';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { isData, type NodeHandle, nodeHandles, roleOf } from '../node-handle';
+import { isData, type NodeHandle, nodeHandles } from '../node-handle';
 import { checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */
@@ -69,9 +69,9 @@ function sizeOf({ nodes }: TopologySnapshot): ExpectedCounts {
 }
 
 /** Marks a check that could not ask all nodes. */
-const amongSome = ({ what, outcome, evidence }: Check, silent: readonly NodeSnapshot[]): Check => ({
+const amongSome = ({ what, evidence, ...rest }: Check, silent: readonly NodeSnapshot[]): Check => ({
   what: text('{0} (only responding nodes were checked)', what),
-  outcome,
+  ...rest,
   evidence: [...evidence, `not asked: ${silent.map((n) => n.name).join(', ')}`],
 });
 
@@ -85,7 +85,7 @@ const doesRun = ({ container }: NodeSnapshot): boolean =>
  */
 export function checkRunning({ nodes }: TopologySnapshot): Check {
   return {
-    what: text('All {0} nodes are running', nodes.length),
+    what: nodes.length === 1 ? text('The node is running') : text('All {0} nodes are running', nodes.length),
     outcome: nodes.every(doesRun) ? 'passed' : 'failed',
     evidence: nodes.map(
       ({ name, container }) =>
@@ -156,8 +156,13 @@ export async function checkTopology(
   if (topology.shape === 'cluster') return proveCluster(nodes, patienceMs, signal, writes);
   const data = nodes.filter(isData);
   let master: NodeHandle | undefined;
-  const one = await checkUntil(text('Exactly one node is master'), patienceMs, signal, async () => {
-    const roles = await Promise.all(data.map(async (m) => ({ m, role: await roleOf(m) })));
+  const one = await checkUntil(text('Exactly one node is master'), patienceMs, signal, async (transcript) => {
+    const roles = await Promise.all(
+      data.map(async (m) => {
+        const reply = await transcript.run(m, ['ROLE']);
+        return { m, role: String(Array.isArray(reply) ? reply[0] : reply) };
+      }),
+    );
     const masters = roles.filter((r) => r.role === 'master');
     master = masters.length === 1 ? masters[0]?.m : undefined;
     return { passed: master !== undefined, evidence: roles.map((r) => `${r.m.name}: ${r.role}`) };

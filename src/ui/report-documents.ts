@@ -8,7 +8,7 @@ import { failureSentence, localize, t } from './localize';
 const INSPECT = 'inspect';
 
 /**
- * The extension's read-only documents: node details, which are read again on refresh, and reports, which never change.
+ * The extension's read-only documents: node details, which are read again when opened, and reports, which never change.
  */
 export class InspectDocuments implements vscode.TextDocumentContentProvider, vscode.Disposable {
   readonly #sessions: EngineSessions;
@@ -31,13 +31,8 @@ export class InspectDocuments implements vscode.TextDocumentContentProvider, vsc
       path: `/${name}.md`,
       query: nodeId,
     });
-    this.refresh(uri);
-    await showDocument(uri);
-  }
-
-  /** Reads a node's details again, by default those in the active editor. Other documents are ignored. */
-  refresh(uri: vscode.Uri | undefined = vscode.window.activeTextEditor?.document.uri): void {
-    if (uri?.scheme === SCHEME && uri.authority === INSPECT) this.#changed.fire(uri);
+    this.#changed.fire(uri);
+    await showMarkdown(uri);
   }
 
   async provideTextDocumentContent(uri: vscode.Uri): Promise<string> {
@@ -46,7 +41,8 @@ export class InspectDocuments implements vscode.TextDocumentContentProvider, vsc
       return await this.#nodeText(uri.query);
     } catch (error) {
       const why = error instanceof Failure ? failureSentence(error) : errorMessage(error);
-      return `# ${uri.path.slice(1).replace(/\.md$/, '')}\n\n${why}\n`;
+      const heading = uri.path.slice(1).replace(/\.md$/, '');
+      return markdownText({ heading, lead: [text('{0}', why)], sections: [] }, localize);
     }
   }
 
@@ -89,7 +85,7 @@ export async function showReport(title: string, report: Document): Promise<void>
   reports.set(uri.toString(), markdownText(report, localize));
   const [oldest] = reports.keys();
   if (reports.size > MOST_REPORTS && oldest !== undefined) reports.delete(oldest);
-  await showDocument(uri);
+  await showMarkdown(uri);
 }
 
 /** The text of a report shown earlier. Reports do not survive a reload of the window. */
@@ -101,7 +97,10 @@ function reportText(uri: vscode.Uri): string {
 
 const SCHEME = 'redis-topology';
 
-async function showDocument(uri: vscode.Uri): Promise<void> {
+/** Opens a Markdown document rendered, or as text if the user has disabled VS Code's Markdown support. */
+export async function showMarkdown(uri: vscode.Uri): Promise<void> {
   const document = await vscode.workspace.openTextDocument(uri);
-  await vscode.window.showTextDocument(document);
+  if (vscode.extensions.getExtension('vscode.markdown-language-features'))
+    await vscode.commands.executeCommand('vscode.openWith', uri, 'vscode.markdown.preview.editor');
+  else await vscode.window.showTextDocument(document);
 }

@@ -1,4 +1,5 @@
 import { maskSecrets } from '../../domain/mask';
+import { terminalText } from '../../domain/quoting';
 import type { Text } from '../../domain/text';
 
 /** A report as data, before it is translated and laid out in columns. */
@@ -18,6 +19,11 @@ export type SectionPart =
   /** Names and values in two columns. */
   | { readonly kind: 'rows'; readonly rows: readonly TableRow[] }
   | { readonly kind: 'table'; readonly head: readonly Text[]; readonly rows: readonly (readonly Cell[])[] }
+  /** A Markdown table, whose cells can wrap. Strings are shown as code. */
+  | { readonly kind: 'grid'; readonly head: readonly Text[]; readonly rows: readonly (readonly Cell[])[] }
+  | { readonly kind: 'heading'; readonly title: Text }
+  /** Commands that we wrote without secrets. Not masked: that would hide what follows a name such as `api-token`. */
+  | { readonly kind: 'commands'; readonly lines: readonly string[] }
   /** Output of a server or lines of a file, verbatim. */
   | { readonly kind: 'lines'; readonly lines: readonly string[] }
   | { readonly kind: 'note'; readonly note: Text };
@@ -68,13 +74,13 @@ function isWide(code: number): boolean {
 
 /**
  * Renders a report as Markdown that also reads well as plain text: columns are aligned and indented, which makes them
- * code blocks. The editor provides an outline and folding. Secrets from servers, engines or files are masked.
+ * code blocks. Secrets from servers, engines or files are masked, and their words never become markup.
  */
 export function markdownText(document: Document, say: (words: Text) => string): string {
-  const blocks = [`# ${document.heading}`];
-  if (document.lead.length > 0) blocks.push(document.lead.map(say).join('\n\n'));
+  const blocks = [`# ${inline(document.heading)}`];
+  if (document.lead.length > 0) blocks.push(document.lead.map((words) => paragraph(say(words))).join('\n\n'));
   for (const { title, parts } of document.sections) {
-    blocks.push(`## ${say(title)}`);
+    blocks.push(`## ${inline(oneLine(say(title)))}`);
     for (const part of parts) {
       const block = partText(part, say);
       if (block !== '') blocks.push(block);
@@ -96,9 +102,33 @@ function partText(part: SectionPart, say: (words: Text) => string): string {
     case 'lines':
       return part.lines.map(oneLine).map(indented).join('\n');
     case 'note':
-      return oneLine(say(part.note));
+      return paragraph(say(part.note));
+    case 'heading':
+      return `### ${inline(oneLine(say(part.title)))}`;
+    case 'commands':
+      return part.lines.map(joinLines).map(indented).join('\n');
+    case 'grid': {
+      const row = (cells: readonly Cell[]): string =>
+        `| ${cells.map((cell) => gridCell(cell, say)).join(' | ')} |`;
+      const rule = `|${'---|'.repeat(part.head.length)}`;
+      return part.rows.length === 0 ? '' : [row(part.head), rule, ...part.rows.map(row)].join('\n');
+    }
   }
 }
+
+function gridCell(cell: Cell, say: (words: Text) => string): string {
+  const words = cellText(cell, say);
+  // Renderers disagree about what ends a code span in a table.
+  return typeof cell === 'string' && /^[^`|]+$/.test(words) ? `\`${words}\`` : inline(words);
+}
+
+/** Escapes what could start markup within a line. An underscore inside a word cannot. */
+const inline = (words: string): string =>
+  joinLines(words).replace(/[\\`*[<|~$]|&(?=#?\w+;)|(?<![a-z\d])_|:(?=\/\/)|(?<=www)\./gi, '\\$&');
+
+/** Also escapes what would start a heading, a quotation or a list. */
+const paragraph = (words: string): string =>
+  inline(oneLine(words).trim()).replace(/^[#>+-]|(?<=^\d+)[.)](?= |$)/, '\\$&');
 
 /** Lays out rows of cells as lines, each column as wide as its widest cell, with two spaces between. */
 export function aligned(cells: readonly (readonly string[])[]): string[] {
@@ -121,7 +151,9 @@ function cellText(cell: Cell, say: (words: Text) => string): string {
 }
 
 /** Joins lines, so that text from a server or an engine cannot start a line of its own and be taken for Markdown. */
-const oneLine = (words: string): string => maskSecrets(words).replace(/\s*[\r\n]+\s*/g, ' ');
+const joinLines = (words: string): string => terminalText(words.replace(/\s*[\r\n]+\s*/g, ' '));
+
+const oneLine = (words: string): string => joinLines(maskSecrets(words));
 
 const indented = (line: string): string => `    ${line}`;
 

@@ -12,7 +12,7 @@ import {
   programRow,
   programsOutcome,
 } from '../../domain/programs/program-impact';
-import { text } from '../../domain/text';
+import { type Text, text } from '../../domain/text';
 import { type Cell, type Document, note, type Section, stamp } from './document';
 
 /**
@@ -127,7 +127,7 @@ function impactRows({ master, waits, acknowledged, lost }: ClientImpact): Cell[]
 const toldRows = ({ master, refusals }: ClientImpact): Cell[][] =>
   refusals.map(({ words, times }) => [master, formatCount(times), words]);
 
-const after = (ms: number): string => `+${(Math.max(0, ms) / 1000).toFixed(2)} s`;
+export const after = (ms: number): string => `+${(Math.max(0, ms) / 1000).toFixed(2)} s`;
 
 /** Reports a topology's verification: every check with its evidence, as the servers worded it. */
 export function verifyDocument(
@@ -136,17 +136,24 @@ export function verifyDocument(
   at: number,
   writes = true,
 ): Document {
-  const passed = checks.filter((check) => check.outcome === 'passed').length;
-  const verdict =
-    passed === checks.length
-      ? text('All {0} checks passed.', checks.length)
-      : text('{0} of {1} checks failed.', checks.length - passed, checks.length);
   return {
     heading: topologyName,
-    lead: [verdict, ...(writes ? [] : [text('Writes were not checked.')]), text('Verified {0}.', stamp(at))],
-    sections: checks.map(({ what, outcome, evidence }) => ({
-      title: text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what),
-      parts: [{ kind: 'lines', lines: evidence }],
+    lead: [...checksVerdict(checks, writes), text('Verified {0}.', stamp(at))],
+    sections: checks.map((check) => ({
+      title: checkTitle(check),
+      parts: [{ kind: 'lines', lines: check.evidence }],
     })),
   };
 }
+
+export function checksVerdict(checks: readonly Check[], writes: boolean): Text[] {
+  const failed = checks.filter((check) => check.outcome === 'failed').length;
+  const verdict =
+    failed === 0
+      ? text('All {0} checks passed.', checks.length)
+      : text('{0} of {1} checks failed.', failed, checks.length);
+  return [verdict, ...(writes ? [] : [text('Writes were not checked.')])];
+}
+
+export const checkTitle = ({ what, outcome }: Check): Text =>
+  text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);

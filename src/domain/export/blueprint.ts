@@ -55,7 +55,7 @@ export interface Blueprint {
   readonly sentinel: SentinelSettings;
 }
 
-interface SentinelSettings {
+export interface SentinelSettings {
   readonly masterName: string;
   readonly quorum: number;
   readonly downAfterMs: number;
@@ -164,7 +164,7 @@ const renamed = (container: string, from: string, to: string): string =>
 export const publishedPort = ({ port, container }: NodeSnapshot): number | undefined =>
   container.publishedPort ?? (container.networkName === 'host' ? port : undefined);
 
-function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
+export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
   const view = sentinelViews(snapshot)[0]?.view;
   const made = spec.shape === 'sentinel' ? spec : undefined;
   return {
@@ -206,7 +206,7 @@ function replicaOf(blueprint: Blueprint, node: BlueprintNode): string {
   return blueprint.shape === 'cluster' || !master ? '' : `replicaof ${master.address} ${master.port}\n`;
 }
 
-function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
+export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
   const { quorum, downAfterMs, failoverTimeoutMs, parallelSyncs } = blueprint.sentinel;
   const masterName = configWord(blueprint.sentinel.masterName);
   const master = blueprintMaster(blueprint);

@@ -1,0 +1,129 @@
+import pLimit from 'p-limit';
+import { readLogTail } from '../docker/logs';
+import { specToRepeat } from '../domain/current-spec';
+import { type Wiring, wiringOf } from '../domain/explain/wiring';
+import { type SentinelSettings, sentinelSettings } from '../domain/export/blueprint';
+import { Failure, throwIfCancelled } from '../domain/failure';
+import type { OperationContext } from '../domain/operation-context';
+import { configWords } from '../domain/quoting';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
+import { MOST_ENTRIES } from '../domain/timeline/timeline';
+import { serverVersionOf } from '../operations/create/inspect-image';
+import type { Application } from './application';
+import { verifyTopology } from './repair';
+import type { Document } from './reports/document';
+import type { ReadNode } from './reports/explained-config';
+import { readNode } from './reports/node-report';
+import { reportDocument, type SentinelLog, type Setup, setupDocument } from './reports/topology-reports';
+import { queryTopology } from './topologies';
+
+/** Explains how a topology is set up. Only reads, and works with stopped nodes too. @throws Failure, Cancelled */
+export async function explainTopology(
+  app: Application,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<Document> {
+  return setupDocument(await readSetup(app, topologyId, operation));
+}
+
+/**
+ * Verifies a topology and writes up its setup, the checks and its failovers. Failed checks are part of the report.
+ * @param writes whether test keys may be written
+ * @throws Failure, Cancelled
+ */
+export async function reportTopology(
+  app: Application,
+  topology: TopologySnapshot,
+  writes: boolean,
+  operation: OperationContext,
+): Promise<{ readonly document: Document; readonly passed: boolean }> {
+  const checks = await verifyTopology(app, topology, writes, operation);
+  const setup = await readSetup(app, topology.id, operation);
+  // Storing the verification's entry also fetches what other windows and commands have recorded.
+  await app.sessions.of(topology.id)?.flush();
+  const activity = app.timeline.latest(topology.id, MOST_ENTRIES);
+  const sentinels = setup.topology.nodes.filter((node) => node.intended === 'sentinel' && hasContainer(node));
+  const sentinelLogs = await Promise.all(sentinels.map((node) => readEvents(app, node, operation.signal)));
+  throwIfCancelled(operation.signal);
+  return {
+    document: reportDocument(setup, { checks, writes, activity, sentinelLogs }),
+    passed: checks.every(({ outcome }) => outcome === 'passed'),
+  };
+}
+
+const AT_A_TIME = 6;
+
+const hasContainer = ({ container }: NodeSnapshot): boolean => container.state !== 'absent';
+
+async function readSetup(app: Application, topologyId: string, operation: OperationContext): Promise<Setup> {
+  const topology = await queryTopology(app, topologyId);
+  operation.step(text('Reading the configuration of {0}', topology.name));
+  const nodes = await pLimit(AT_A_TIME).map(topology.nodes.filter(hasContainer), async (node) => {
+    throwIfCancelled(operation.signal);
+    return { node, ...(await readNode(app.monitor, node)) };
+  });
+  const wiring = await readWiring(app, topology, nodes, operation.signal);
+  throwIfCancelled(operation.signal);
+  return { at: app.monitor.now(), topology, nodes, wiring };
+}
+
+async function readWiring(
+  { monitor }: Application,
+  topology: TopologySnapshot,
+  nodes: readonly ReadNode[],
+  signal: AbortSignal,
+): Promise<Wiring | undefined> {
+  const image = nodes[0]?.node.container.image;
+  // How other servers log in to each other, and under which addresses, is up to whoever created them.
+  if (topology.origin !== 'created' || image === undefined) return undefined;
+  const server = await serverVersionOf(await monitor.connect(), image, signal);
+  return wiringOf(topology, server, savedSettings(nodes, sentinelSettings(topology, specToRepeat(topology))));
+}
+
+/** A sentinel saves every change to its settings, and leaves out those that have the default value. */
+function savedSettings(nodes: readonly ReadNode[], planned: SentinelSettings): SentinelSettings {
+  const { masterName } = planned;
+  for (const { file } of nodes) {
+    const lines = (file?.content ?? '').split('\n').map(configWords);
+    const own = lines.filter(([first, , name]) => first === 'sentinel' && name === masterName);
+    const values = new Map(own.map((words) => [words[1], Number(words.at(-1))]));
+    const quorum = values.get('monitor');
+    if (quorum === undefined) continue;
+    return {
+      masterName,
+      quorum,
+      downAfterMs: values.get('down-after-milliseconds') ?? 30_000,
+      failoverTimeoutMs: values.get('failover-timeout') ?? 180_000,
+      parallelSyncs: values.get('parallel-syncs') ?? 1,
+    };
+  }
+  return planned;
+}
+
+const LOG_LINES = 500;
+
+const MOST_EVENTS = 40;
+
+/** Such as `# +sdown master …`. Older versions log passwords in `+set`. */
+const EVENT = / [#*] (?!\+set )[+-][a-z]/;
+
+async function readEvents(
+  { monitor }: Application,
+  { name, container }: NodeSnapshot,
+  signal: AbortSignal,
+): Promise<SentinelLog> {
+  try {
+    const log = await readLogTail(await monitor.connect(), container.id, LOG_LINES, signal);
+    return {
+      node: name,
+      events: log
+        .split(/\r?\n/)
+        .filter((line) => EVENT.test(line))
+        .slice(-MOST_EVENTS),
+    };
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return { node: name, unread: error.why ? text('{0}: {1}', error.what, error.why) : error.what };
+  }
+}

@@ -1,0 +1,155 @@
+import { publishedAt } from '../../domain/addresses';
+import type { Check } from '../../domain/checks';
+import { describeNode, describeShape } from '../../domain/describe';
+import type { Wiring } from '../../domain/explain/wiring';
+import { shortId } from '../../domain/format';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import type { TimelineEntry } from '../../domain/timeline/entry';
+import { addressOf } from '../../domain/topology';
+import { userAction } from '../../domain/user-actions';
+import { type Document, note, type Section, type SectionPart, stamp } from './document';
+import { explainedConfig, type ReadNode } from './explained-config';
+import { after, checksVerdict, checkTitle } from './operation-reports';
+import { quotedReplies } from './quoted-replies';
+
+/** How a topology is set up at one time. */
+export interface Setup {
+  /** ms since 1970. */
+  readonly at: number;
+  readonly topology: TopologySnapshot;
+  readonly nodes: readonly ReadNode[];
+  /** Undefined for a topology that was created elsewhere. */
+  readonly wiring: Wiring | undefined;
+}
+
+/** What shows that a topology works. */
+export interface Observations {
+  readonly checks: readonly Check[];
+  /** Whether the checks were allowed to write. */
+  readonly writes: boolean;
+  readonly activity: readonly TimelineEntry[];
+  readonly sentinelLogs: readonly SentinelLog[];
+}
+
+export type SentinelLog = { readonly node: string } & (
+  | { readonly events: readonly string[] }
+  | { readonly unread: Text }
+);
+
+/** How This Was Built: the nodes, the commands that connect them, and their configuration. */
+export function setupDocument({ at, topology, nodes, wiring }: Setup): Document {
+  const images = [...new Set(topology.nodes.map(({ container }) => container.image).filter(Boolean))];
+  return {
+    heading: topology.name,
+    lead: [text('{0} · {1}', describeShape(topology), [...images, stamp(at)].join(' · '))],
+    sections: [
+      nodesSection(topology),
+      ...(wiring ? [wiringSection(wiring)] : []),
+      explainedConfig(topology, nodes),
+    ],
+  };
+}
+
+/** The same, followed by the verification and the failovers. */
+export function reportDocument(
+  setup: Setup,
+  { checks, writes, activity, sentinelLogs }: Observations,
+): Document {
+  const { heading, lead, sections } = setupDocument(setup);
+  return {
+    heading,
+    lead: [...lead, ...checksVerdict(checks, writes)],
+    sections: [
+      ...sections,
+      { title: text('Verification'), parts: checks.flatMap(checkParts) },
+      failoverSection(activity),
+      ...(sentinelLogs.length > 0
+        ? [{ title: text('Latest events in the sentinels’ logs'), parts: sentinelLogs.flatMap(logParts) }]
+        : []),
+    ],
+  };
+}
+
+function nodesSection(topology: TopologySnapshot): Section {
+  const rows = topology.nodes.map((node) => {
+    const { name, id, state, machine } = node.container;
+    const container = state === 'absent' ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
+    const published = publishedAt(topology.engine, node.container)?.address ?? text('not published');
+    return [node.name, describeNode(node, topology), addressOf(node) ?? '', published, ...container];
+  });
+  const head = [
+    text('Node'),
+    text('Role'),
+    text('Address'),
+    text('Published at'),
+    text('Container'),
+    text('Id'),
+  ];
+  return { title: text('Nodes'), parts: [{ kind: 'grid', head, rows }] };
+}
+
+function wiringSection({ isCurrent, steps }: Wiring): Section {
+  const title = text('Connecting the nodes by hand');
+  if (steps.length === 0) return { title, parts: [note(text('There are no nodes to connect.'))] };
+  return {
+    title,
+    parts: [
+      note(
+        text(
+          'These commands connect new servers that do not know each other yet. Type them into redis-cli on the nodes that are named.',
+        ),
+      ),
+      note(
+        isCurrent
+          ? text('They lead to the masters that this topology has now.')
+          : text(
+              'The topology is not fully connected now, so they lead to the roles that its nodes were created for.',
+            ),
+      ),
+      ...steps.flatMap(({ title, why, commands, until }, i): SectionPart[] => [
+        { kind: 'heading', title: text('{0}. {1}', i + 1, title) },
+        ...why.map(note),
+        ...commands.flatMap(({ on, lines }): SectionPart[] => [
+          note(text('On {0}:', on.join(', '))),
+          { kind: 'commands', lines },
+        ]),
+        ...(until ? [note(until)] : []),
+      ]),
+    ],
+  };
+}
+
+const checkParts = (check: Check): SectionPart[] => [
+  { kind: 'heading', title: checkTitle(check) },
+  { kind: 'lines', lines: check.evidence },
+  ...quotedReplies(check),
+];
+
+function failoverSection(activity: readonly TimelineEntry[]): Section {
+  const parts = activity
+    .filter(({ kind, drill }) => kind === 'failover' || drill)
+    .flatMap(({ at, what, steps = [], drill }): SectionPart[] => [
+      { kind: 'heading', title: text('{0}', stamp(at)) },
+      note(what),
+      {
+        kind: 'grid',
+        head: [text('After'), text('Event')],
+        rows: drill
+          ? drill.events.map((event) => [after(event.afterMs), event.what])
+          : steps.map((step) => [after(step.offsetMs), step.what]),
+      },
+    ]);
+  const none = text(
+    'No failover was recorded in the last 24 hours. To add one to the report, use {0} or {1} first.',
+    userAction('failover'),
+    userAction('drill'),
+  );
+  return { title: text('Failovers and drills'), parts: parts.length > 0 ? parts : [note(none)] };
+}
+
+function logParts(log: SentinelLog): SectionPart[] {
+  const heading: SectionPart = { kind: 'heading', title: text('{0}', log.node) };
+  if ('unread' in log) return [heading, note(log.unread)];
+  return [heading, log.events.length > 0 ? { kind: 'lines', lines: log.events } : note(text('none'))];
+}

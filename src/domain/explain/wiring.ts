@@ -1,0 +1,193 @@
+import { allotSlots } from '../create/cluster-config';
+import { setLogin } from '../create/server-config';
+import { isBeingWired } from '../exercise/progress';
+import type { SentinelSettings } from '../export/blueprint';
+import { configWord } from '../quoting';
+import { atLeast, type ServerVersion } from '../server-version';
+import { countSlots, SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import { type Text, text } from '../text';
+import { ownSlots, rightfulMaster, topologyStructure } from '../topology';
+
+/** One step in connecting servers by hand. */
+export interface WiringStep {
+  readonly title: Text;
+  readonly why: readonly Text[];
+  /** Lines for redis-cli, and the nodes to type them on. Words in angle brackets are for the reader to fill in. */
+  readonly commands: readonly { readonly on: readonly string[]; readonly lines: readonly string[] }[];
+  /** How to tell that the step is done, if that takes a while. */
+  readonly until?: Text;
+}
+
+export interface Wiring {
+  /** Whether the steps lead to the current roles and slots; otherwise to those that the nodes were created for. */
+  readonly isCurrent: boolean;
+  readonly steps: readonly WiringStep[];
+}
+
+interface WiredShard {
+  readonly master: NodeSnapshot;
+  readonly replicas: readonly NodeSnapshot[];
+  readonly slots: readonly SlotRange[];
+}
+
+/** The commands that turn running servers that do not know each other into this topology. Contains no secrets. */
+export function wiringOf(
+  topology: TopologySnapshot,
+  server: ServerVersion,
+  settings: SentinelSettings,
+): Wiring {
+  const current = isBeingWired(topology) ? undefined : currentShards(topology);
+  const shards = current ?? intendedShards(topology);
+  const steps =
+    topology.shape === 'cluster'
+      ? clusterSteps(shards, server)
+      : shards.flatMap((shard) => [replicationStep(shard), sentinelStep(topology, shard.master, settings)]);
+  return {
+    isCurrent: current !== undefined,
+    steps: steps.filter(({ commands }) =>
+      commands.some(({ on, lines }) => on.length > 0 && lines.length > 0),
+    ),
+  };
+}
+
+const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended }) => intended !== 'sentinel');
+
+/** Undefined if what the nodes report does not add up to a working topology. */
+function currentShards(topology: TopologySnapshot): WiredShard[] | undefined {
+  if (topology.shape !== 'cluster') {
+    const master = rightfulMaster(topology);
+    return master && [{ master, replicas: dataNodes(topology).filter((node) => node !== master), slots: [] }];
+  }
+  const { shards } = topologyStructure(topology);
+  const led = shards.flatMap(({ master, replicas }) =>
+    master ? [{ master, replicas, slots: ownSlots(master) }] : [],
+  );
+  const covered = led.reduce((sum, { slots }) => sum + countSlots(slots), 0);
+  return led.length === shards.length && covered === SLOT_COUNT ? led : undefined;
+}
+
+function intendedShards(topology: TopologySnapshot): WiredShard[] {
+  const nodes = dataNodes(topology);
+  const numbers = [...new Set(nodes.map(({ shard }) => shard))];
+  return allotSlots(numbers.length).flatMap((slots, i) => {
+    const members = nodes.filter(({ shard }) => shard === numbers[i]);
+    const master = members.find(({ intended }) => intended === 'master') ?? members[0];
+    return master ? [{ master, replicas: members.filter((node) => node !== master), slots: [slots] }] : [];
+  });
+}
+
+const namesOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ name }) => name);
+
+const addressOf = ({ name, container, port }: NodeSnapshot): string =>
+  `${container.ip || `<address-of-${name}>`} ${port}`;
+
+function replicationStep({ master, replicas }: WiredShard): WiringStep {
+  return {
+    title: text('Connect the replicas to {0}', master.name),
+    why: [
+      text(
+        'Every server starts as a master. REPLICAOF (formerly SLAVEOF) replaces its data with a copy of another server’s, and then keeps it up to date. CONFIG REWRITE saves that role for the next start.',
+      ),
+    ],
+    commands: [{ on: namesOf(replicas), lines: [`REPLICAOF ${addressOf(master)}`, 'CONFIG REWRITE'] }],
+    until: text('Wait until {0} shows {1} on these nodes.', 'INFO replication', 'master_link_status:up'),
+  };
+}
+
+function sentinelStep(
+  { nodes, spec }: TopologySnapshot,
+  master: NodeSnapshot,
+  settings: SentinelSettings,
+): WiringStep {
+  const sentinels = nodes.filter(({ intended }) => intended === 'sentinel');
+  const name = configWord(settings.masterName);
+  const auth = spec?.auth ?? 'none';
+  const login = { ...(auth === 'users' && { user: 'sentinel' }), password: '<password>' };
+  const lines = [
+    `SENTINEL MONITOR ${name} ${addressOf(master)} ${settings.quorum}`,
+    ...(auth === 'none' ? [] : [setLogin(name, login).join(' ')]),
+    `SENTINEL SET ${name} down-after-milliseconds ${settings.downAfterMs}`,
+    `SENTINEL SET ${name} failover-timeout ${settings.failoverTimeoutMs}`,
+    `SENTINEL SET ${name} parallel-syncs ${settings.parallelSyncs}`,
+  ];
+  return {
+    title: text('Let the sentinels monitor {0}', master.name),
+    why: [
+      text(
+        'A sentinel only needs the master’s address: it discovers the replicas and the other sentinels there. All must use the same name for the master. The last number is the quorum: how many must agree that it is down.',
+      ),
+      ...(auth === 'none' ? [] : [PASSWORD_NOTES[auth]]),
+    ],
+    commands: [{ on: namesOf(sentinels), lines }],
+    until: text(
+      'Wait until {0} shows {1} on these nodes.',
+      `SENTINEL CKQUORUM ${name}`,
+      `OK ${sentinels.length} usable Sentinels`,
+    ),
+  };
+}
+
+const PASSWORD_NOTES = {
+  password: text(
+    'Fill in the topology’s password. If it has spaces, quotes or characters beyond ASCII, write its bytes as lowercase hex digits, which a sentinel can store and these data nodes accept too.',
+  ),
+  users: text('Fill in the password of the user “sentinel”.'),
+};
+
+function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): WiringStep[] {
+  const nodes = shards.flatMap(({ master, replicas }) => [master, ...replicas]);
+  return [
+    {
+      title: text('Assign the slots'),
+      why: [
+        text(
+          'Every key belongs to one of 16384 slots, and every slot needs a master. Each master also gets its own epoch, which decides who wins if two claim the same slot.',
+        ),
+        ...(atLeast(server, 7, 0)
+          ? []
+          : [
+              text(
+                'This version takes no ranges. Pass ADDSLOTS to redis-cli as arguments in Bash, which expands the braces.',
+              ),
+            ]),
+      ],
+      commands: shards.map(({ master, slots }, i) => ({
+        on: [master.name],
+        lines: [...(slots.length > 0 ? [addSlots(server, slots)] : []), `CLUSTER SET-CONFIG-EPOCH ${i + 1}`],
+      })),
+    },
+    {
+      title: text('Introduce the nodes to each other'),
+      why: [text('The first node meets all others; they learn about each other through gossip.')],
+      commands: [
+        {
+          on: namesOf(nodes.slice(0, 1)),
+          lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressOf(node)}`),
+        },
+      ],
+      until: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
+    },
+    {
+      title: text('Attach the replicas'),
+      why: [
+        text(
+          'In a cluster, a replica names its master by id. Each server chooses its id at its first start, so ask the master for it and fill it in.',
+        ),
+      ],
+      commands: shards
+        .filter(({ replicas }) => replicas.length > 0)
+        .flatMap(({ master, replicas }) => [
+          { on: [master.name], lines: ['CLUSTER MYID'] },
+          { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
+        ]),
+    },
+  ];
+}
+
+function addSlots(server: ServerVersion, slots: readonly SlotRange[]): string {
+  return atLeast(server, 7, 0)
+    ? `CLUSTER ADDSLOTSRANGE ${slots.flat().join(' ')}`
+    : `CLUSTER ADDSLOTS ${slots.map(([first, last]) => `{${first}..${last}}`).join(' ')}`;
+}

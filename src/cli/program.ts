@@ -9,6 +9,7 @@ type Feature = readonly [commands: string, load: () => Promise<{ addCommands(pro
 const FEATURES: readonly Feature[] = [
   ['run', () => import('./commands/run')],
   ['up down remove-engine', () => import('./commands/lifecycle')],
+  ['apply', () => import('./commands/apply')],
   ['ls status diagnose', () => import('./commands/status')],
   ['verify repair', () => import('./commands/repair')],
   ['env code', () => import('./commands/connect')],

@@ -67,6 +67,9 @@ export const COMMAND_IDS = [
   'redisTopologyLab.startExercise',
   'redisTopologyLab.doExerciseStep',
   'redisTopologyLab.endExercise',
+  'redisTopologyLab.applyFile',
+  'redisTopologyLab.changeSettings',
+  'redisTopologyLab.changeVersion',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

@@ -8,6 +8,7 @@ import {
   runWith,
   runWithout,
 } from './access';
+import { changeSettings, changeVersion } from './apply';
 import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './backup';
 import { exportBackupCommand, importDataCommand } from './backup-files';
 import type { CommandId } from './command-ids';
@@ -63,7 +64,7 @@ import {
   startAll,
   stopAll,
 } from './topologies';
-import { saveAsFile, showFileDifferences, upFromFile } from './topology-files';
+import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './topology-files';
 
 /** The implementation of every command in the manifest; the type makes sure that none is missing. */
 export const COMMANDS: Readonly<Record<CommandId, Command>> = {
@@ -134,4 +135,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.startExercise': startExerciseCommand,
   'redisTopologyLab.doExerciseStep': doExerciseStepCommand,
   'redisTopologyLab.endExercise': endExerciseCommand,
+  'redisTopologyLab.applyFile': applyFile,
+  'redisTopologyLab.changeSettings': changeSettings,
+  'redisTopologyLab.changeVersion': changeVersion,
 };

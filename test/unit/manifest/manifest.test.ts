@@ -112,6 +112,9 @@ describe('commands', () => {
       'deleteSavedData',
       'showIgnored',
       'startExercise',
+      'applyFile',
+      'changeSettings',
+      'changeVersion',
     ]);
   });
 });

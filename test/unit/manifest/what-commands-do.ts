@@ -105,6 +105,10 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.removeNode':
         'Removes a node. Before that, a master fails over to a replica, or its slots move to other masters.',
       'redisTopologyLab.finishAddition': 'Completes an interrupted addition of nodes.',
+      'redisTopologyLab.changeSettings':
+        'Changes the size, memory limit, persistence, timeouts and configuration lines of a running topology.',
+      'redisTopologyLab.changeVersion':
+        'Moves a running topology to another image, node by node, after a backup.',
     },
   },
   {
@@ -142,8 +146,9 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.saveAsFile': 'Saves a topology as a topology file.',
       'redisTopologyLab.upFromFile':
         'Creates the topology that a file describes, or starts it if it exists, and waits until it is ready.',
+      'redisTopologyLab.applyFile': 'Changes a running topology to match its file, after showing the plan.',
       'redisTopologyLab.showFileDifferences':
-        'Compares a topology file with the current state of its topology.',
+        'Compares a topology file with what the nodes report, and offers to apply it.',
     },
   },
   {

@@ -22,6 +22,7 @@ const FEATURES: readonly Feature[] = [
   ['drill', () => import('./commands/drill')],
   ['backup backups restore import export-backup remove-backup', () => import('./commands/backup')],
   ['export', () => import('./commands/export')],
+  ['explain report', () => import('./commands/report')],
   ['mcp', () => import('./commands/mcp')],
 ];
 

@@ -70,6 +70,8 @@ export const COMMAND_IDS = [
   'redisTopologyLab.applyFile',
   'redisTopologyLab.changeSettings',
   'redisTopologyLab.changeVersion',
+  'redisTopologyLab.howBuilt',
+  'redisTopologyLab.saveTopologyReport',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

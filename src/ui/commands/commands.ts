@@ -45,6 +45,7 @@ import {
 } from './nodes';
 import { watchProgramsCommand } from './programs';
 import { copyDiagnosis, fixCommand, verifyCommand } from './repair';
+import { howBuilt, saveReport } from './report';
 import {
   addReplicaCommand,
   addSentinelCommand,
@@ -138,4 +139,6 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.applyFile': applyFile,
   'redisTopologyLab.changeSettings': changeSettings,
   'redisTopologyLab.changeVersion': changeVersion,
+  'redisTopologyLab.howBuilt': howBuilt,
+  'redisTopologyLab.saveTopologyReport': saveReport,
 };

@@ -115,6 +115,7 @@ describe('commands', () => {
       'applyFile',
       'changeSettings',
       'changeVersion',
+      'saveTopologyReport',
     ]);
   });
 });
@@ -201,7 +202,10 @@ describe('menus', () => {
   it('offer every command of a row on right-click too, not only as an icon', () => {
     const rows = menus['view/item/context'] ?? [];
     const inline = rows.filter(({ group }) => group?.startsWith('inline')).map(({ command }) => command);
-    const listed = rows.filter(({ group }) => !group?.startsWith('inline')).map(({ command }) => command);
+    const inSubmenus = submenus.flatMap(({ id }) => menus[id] ?? []);
+    const listed = [...rows, ...inSubmenus]
+      .filter(({ group }) => !group?.startsWith('inline'))
+      .map(({ command }) => command);
     expect(inline.filter((command) => !listed.includes(command))).toEqual([]);
   });
 

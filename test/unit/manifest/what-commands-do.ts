@@ -32,6 +32,10 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.inspect': 'Shows everything that is known about a node, with passwords masked.',
       'redisTopologyLab.verify':
         'Checks again that the topology works, and shows a report with the evidence for each check.',
+      'redisTopologyLab.howBuilt':
+        'Shows the commands that would connect the nodes by hand, and explains each line of their configuration.',
+      'redisTopologyLab.saveTopologyReport':
+        'Verifies a topology, and saves its nodes, configuration, replies and failovers as Markdown.',
       'redisTopologyLab.showLogs': 'Follows the log of a node.',
       'redisTopologyLab.openCli':
         'Opens a terminal with redis-cli or valkey-cli in the container, already logged in.',
@@ -95,7 +99,7 @@ export const SECTIONS: readonly Section[] = [
     },
   },
   {
-    title: 'Add and remove nodes',
+    title: 'Change size, settings and version',
     commands: {
       'redisTopologyLab.addShard':
         'Adds a master with replicas to a cluster, and gives it a share of the slots if you want.',

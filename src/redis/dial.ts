@@ -86,6 +86,8 @@ export interface Target {
   readonly key: string;
   /** The node's name, for errors. */
   readonly name: string;
+  /** What the connection calls itself, if it has a special purpose: `OWN_CLIENT_NAME`, a colon, and that purpose. */
+  readonly clientName?: string;
   /** Its published port on the engine's host. */
   readonly published?: Place;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */

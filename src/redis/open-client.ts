@@ -221,7 +221,7 @@ async function enter(entrance: Entrance, route: DirectRoute | 'tunnel'): Promise
     await redis.connect();
     await greet(redis, timeoutMs);
     await logIn(redis, target, timeoutMs);
-    introduce(redis);
+    introduce(redis, target);
   } catch (error) {
     redis.disconnect();
     stream.destroy();
@@ -278,8 +278,8 @@ async function logIn(redis: Redis, target: Target, timeoutMs: number): Promise<v
  * Names the connection, so that CLIENT LIST tells it from the connections of programs. Not awaited, since nothing depends
  * on it: a user may lack the permission, and the next command reports a broken connection.
  */
-function introduce(redis: Redis): void {
-  redis.call('CLIENT', 'SETNAME', OWN_CLIENT_NAME).catch(() => {});
+function introduce(redis: Redis, { clientName = OWN_CLIENT_NAME }: Target): void {
+  redis.call('CLIENT', 'SETNAME', clientName).catch(() => {});
 }
 
 /**

@@ -7,6 +7,7 @@ import type { NodeConnection } from './connection';
 import { NoRoute } from './dial';
 import { ConnectionLost, NoReply, type Reply, ServerError } from './reply';
 import { isUntrusted } from './tls';
+import { UsageMeter } from './usage-meter';
 
 /** The kind of server, which determines the commands to send. */
 export type ServerKind =
@@ -16,6 +17,16 @@ export type ServerKind =
   | { readonly kind: 'unknown' };
 
 type KnownKind = Exclude<ServerKind, { kind: 'unknown' }>;
+
+const meters = new WeakMap<NodeConnection, UsageMeter>();
+
+/** A restarted server gets a new one, because its counters start again. */
+function meterOf(connection: NodeConnection, runId: string): UsageMeter {
+  const known = meters.get(connection);
+  const meter = known?.runId === runId ? known : new UsageMeter(runId);
+  meters.set(connection, meter);
+  return meter;
+}
 
 /**
  * Asks a node for everything a snapshot contains about it, in one pipeline. Never throws: a node that does not respond
@@ -38,13 +49,21 @@ export async function queryNode(
     const times = { at: now(), tookMs: now() - began };
     const fields = parseInfo(String(info));
     const server = serverFacts(fields);
+    const meter = meterOf(connection, server.runId);
+    const poll = { at: times.at, info: fields, server };
+    const ask = (commands: readonly (readonly string[])[]) => askAgainIfCut(connection, commands, timeoutMs);
     if (kind.kind === 'sentinel') {
-      return { kind: 'sentinel', ...times, server, ...sentinelFacts(fields, replies, kind.masters) };
+      return {
+        kind: 'sentinel',
+        ...times,
+        server: await meter.measure(poll, ask),
+        ...sentinelFacts(fields, replies, kind.masters),
+      };
     }
     if (server.loading) {
       return { kind: 'unreachable', since: began, reason: 'loading', cause: loadingCause(fields) };
     }
-    const [, nodes, clusterInfo] = replies;
+    const [, stats, nodes, clusterInfo] = replies;
     const cluster =
       typeof nodes === 'string' && typeof clusterInfo === 'string'
         ? clusterView(nodes, clusterInfo)
@@ -53,7 +72,7 @@ export async function queryNode(
     return {
       kind: 'data',
       ...times,
-      server: { ...server, ...refusal },
+      server: { ...(await meter.measure({ ...poll, stats, cluster }, ask)), ...refusal },
       replication: replicationFacts(fields),
       cluster,
     };
@@ -109,7 +128,8 @@ const ABOUT_MASTER = ['MASTER', 'REPLICAS', 'SENTINELS', 'CKQUORUM'] as const;
 
 function commandsFor(kind: KnownKind): string[][] {
   if (kind.kind === 'data') {
-    return kind.cluster ? [['INFO'], ['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']] : [['INFO']];
+    const info = [['INFO'], ['INFO', 'commandstats']];
+    return kind.cluster ? [...info, ['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']] : info;
   }
   const about = kind.masters.flatMap((name) => ABOUT_MASTER.map((what) => ['SENTINEL', what, name]));
   return [['INFO'], ['SENTINEL', 'MYID'], ...about];

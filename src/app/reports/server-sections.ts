@@ -24,8 +24,8 @@ export function serverSection(info: Info): Section {
         [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
         [text('Uptime'), formatDuration(server.uptimeSeconds * 1000)],
         [text('Run id'), server.runId],
-        [text('Clients'), String(server.connectedClients)],
-        [text('Commands per second'), String(server.opsPerSecond)],
+        [text('Connections, including internal ones'), String(server.connectedClients)],
+        [text('Commands per second, including internal ones'), String(server.opsPerSecond)],
       ),
     ],
   };

@@ -157,10 +157,7 @@ export const SWIFT: Pace = { batches: 8, lanes: 3, together: 3, share: 1 / 4, re
 /** For servers with clients, which get a turn between any two calls. */
 export const GENTLE: Pace = { batches: 2, lanes: 2, together: 1, share: 1 / 10, rest: 0.5 };
 
-/**
- * Commands per second from which a server must have other clients. Our own polling and acknowledgments from replicas
- * cause fewer.
- */
+/** Commands per second from which a server's clients are worth slowing down for. */
 const OTHERS = 20;
 
 /** Chooses the pace for moving keys between some nodes by their load at the last answer. */

@@ -61,6 +61,17 @@ export function parseClientList(reply: string): ListedClient[] {
   });
 }
 
+/** Links that servers open to each other to move keys (MIGRATE), slots, or their data. */
+const SERVER_LINK = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
+
+/** Whether a connection comes from Topology Lab, in any window or process, from a sentinel, or from another server. */
+export const isInternal = ({ name, kind, command }: ListedClient): boolean =>
+  name.split(':', 1)[0] === OWN_CLIENT_NAME ||
+  /^sentinel-[\da-f]+-/.test(name) ||
+  kind === 'master' ||
+  kind === 'replica' ||
+  SERVER_LINK.test(command);
+
 /** The flags are documented at redis.io/commands/client-list. */
 function kindOf(flags: string): ListedClient['kind'] {
   if (flags.includes('O')) return 'monitor';

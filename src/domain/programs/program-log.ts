@@ -1,4 +1,4 @@
-import { type CommandCount, type ListedClient, OWN_CLIENT_NAME } from '../parse/client-list';
+import { type CommandCount, isInternal, type ListedClient } from '../parse/client-list';
 
 /** What tells programs apart. Connections that have all of it in common belong to one program. */
 export type ProgramIdentity = Pick<ListedClient, 'name' | 'library' | 'user' | 'host'>;
@@ -84,9 +84,6 @@ const JOINED_MS = 600;
 const UPKEEP =
   /^(?:NULL|hello|auth|ping|echo|select|info|role|command|readonly|quit|reset|client|config|cluster|acl|memory|latency|slowlog|module)(?:\||$)/;
 
-/** Links that servers open to each other to move keys (MIGRATE), slots, or their data. */
-const SERVER_LINK = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
-
 /**
  * The first commands of a connection, and `NULL` before it has sent any. With the last of them, it names its library and
  * then its version.
@@ -98,13 +95,8 @@ const isIntroducingItself = ({ ageSeconds, command }: ListedClient): boolean =>
   ageSeconds < 1 && INTRODUCTION.test(command);
 
 /** Whether a connection belongs to a program, not to this extension, a sentinel, or another server. */
-export const isProgram = (client: ListedClient): boolean => isForeign(client) && !isIntroducingItself(client);
-
-const isForeign = ({ name, kind, command }: ListedClient): boolean =>
-  name !== OWN_CLIENT_NAME &&
-  !/^sentinel-[\da-f]+-/.test(name) &&
-  (kind === 'normal' || kind === 'subscriber') &&
-  !SERVER_LINK.test(command);
+export const isProgram = (client: ListedClient): boolean =>
+  !isInternal(client) && client.kind !== 'monitor' && !isIntroducingItself(client);
 
 /** The most periods kept for a program that works in bursts. */
 const MOST_SPANS = 500;

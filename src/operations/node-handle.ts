@@ -114,10 +114,11 @@ export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
 export function ownConnection(
   monitor: EngineMonitor,
   { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
+  clientName?: string,
 ): NodeConnection {
   const target = monitor.targetTo(id);
   if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-  return new NodeConnection(target);
+  return new NodeConnection({ ...target, clientName });
 }
 
 /** A node that takes part in a failover, with its reference in the plan. */

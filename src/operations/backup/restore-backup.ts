@@ -11,6 +11,7 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { choosePorts, createTopology } from '../create/create-topology';
 import { explained } from '../node-handle';
 import { removeByLabel } from '../remove-topology';
+import { stopTrafficForRestore } from '../traffic/restore-exclusion';
 import { createBackup, discardBackup } from './create-backup';
 import { dataMasters } from './data-masters';
 import { infoOf, keyCounts, type Server, sum } from './keyspace';
@@ -51,6 +52,7 @@ export async function restoreBackup(
       const tooFull = await roomProblems(await monitor.connect(), plan, operation.signal);
       const next = tooFull.length > 0 ? text('Raise the memory limit.') : text('Nothing was changed.');
       refuseLoss(operation, [...plan.losses, ...tooFull], next);
+      await stopTrafficForRestore(to, operation);
       const { keys, remarks } = await replaceSafely(monitor, plan, operation);
       // Imported files come without a number of keys.
       const expired = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));

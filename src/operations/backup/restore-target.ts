@@ -3,6 +3,7 @@ import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { slotOwners } from '../../domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { RESTORE_CLIENT } from '../../domain/traffic/sample-traffic';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ownConnection } from '../node-handle';
 import type { DataMasters } from './data-masters';
@@ -26,7 +27,7 @@ export interface RestoreTarget {
  */
 export function openTarget(monitor: EngineMonitor, { topology, masters: nodes }: DataMasters): RestoreTarget {
   const [first, ...others] = nodes.map(
-    (node): Master => ({ node, name: node.name, connection: ownConnection(monitor, node) }),
+    (node): Master => ({ node, name: node.name, connection: ownConnection(monitor, node, RESTORE_CLIENT) }),
   );
   if (!first) throw new Failure(text('{0} has no responding master', topology.name));
   const masters = [first, ...others] as const;

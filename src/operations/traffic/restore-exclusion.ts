@@ -1,0 +1,50 @@
+import { Failure } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import { parseClientList } from '../../domain/parse/client-list';
+import { text } from '../../domain/text';
+import {
+  RESTORE_CLIENT,
+  SAMPLE_CLIENT,
+  SENDER_KEY,
+  STOPPED_BY_RESTORE,
+} from '../../domain/traffic/sample-traffic';
+import type { NodeConnection } from '../../redis/connection';
+import type { RestoreTarget } from '../backup/restore-target';
+import { rest } from '../wait';
+import type { KeyRouter } from './key-router';
+
+/** A sender notices within a second that it should stop, unless its process stands still. ms */
+const STOP_MS = 5000;
+
+const ANSWER_MS = 10_000;
+
+/** False if the server does not list its clients. */
+async function hasClient(connection: NodeConnection, prefix: string): Promise<boolean> {
+  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], ANSWER_MS);
+  return typeof list === 'string' && parseClientList(list).some(({ name }) => name.startsWith(prefix));
+}
+
+/** A restore would take added or deleted sample keys for its own failure. @throws Failure, NoRoute, NoReply */
+export async function refuseDuringRestore(router: KeyRouter): Promise<void> {
+  const found = await Promise.all(router.masters.map((node) => hasClient(router.to(node), RESTORE_CLIENT)));
+  if (found.includes(true))
+    throw new Failure(text('Sample data cannot be changed during a restore'), {
+      next: text('Try again when the restore has finished.'),
+      remedies: ['retry'],
+    });
+}
+
+/**
+ * Stops the sample traffic of any window, so that a restore does not blame differences on other clients. A sender that
+ * does not react is no reason to fail, because its writes change no data.
+ * @throws NoRoute, NoReply, Cancelled
+ */
+export async function stopTrafficForRestore(to: RestoreTarget, operation: OperationContext): Promise<void> {
+  const { connection } = to.ownerOf(Buffer.from(SENDER_KEY));
+  const end = performance.now() + STOP_MS;
+  while (performance.now() < end && (await hasClient(connection, SAMPLE_CLIENT))) {
+    operation.step(text('Stopping the sample traffic'));
+    await connection.batch([['SET', SENDER_KEY, STOPPED_BY_RESTORE, 'XX']], ANSWER_MS);
+    await rest(250, operation.signal);
+  }
+}

@@ -1,0 +1,84 @@
+import { window } from 'vscode';
+import { describeRemoval, proposeTraffic, rateProblem, removeTraffic } from '../../app/traffic';
+import { Cancelled, errorMessage, Failure } from '../../domain/failure';
+import { formatCount } from '../../domain/format';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { DEFAULT_TRAFFIC, type Traffic } from '../../domain/traffic/sample-traffic';
+import type { Command, CommandContext } from '../command-context';
+import { failureSentence, localize, t } from '../localize';
+import { confirmPlan } from './confirm';
+import { pickTopology } from './pick';
+import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
+
+const WHICH = text('Select a topology for sample traffic');
+
+const RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
+
+/** Starts sample traffic at the default rate. */
+export const startTrafficCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
+  await start(context, topology, DEFAULT_TRAFFIC);
+};
+
+/** Asks for a rate and a pattern, and starts or changes the sample traffic. */
+export const chooseTrafficCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
+  const rate = await chooseRate();
+  const { hotKey } = await quickPick(
+    [
+      { label: t('Even'), description: t('All keys are used equally often'), hotKey: false },
+      { label: t('Hot key'), description: t('One key gets half of the commands'), hotKey: true },
+    ],
+    { placeHolder: t('Select how the commands are spread') },
+  );
+  await start(context, topology, { rate, hotKey });
+};
+
+/** Stops the sample traffic and deletes its keys. */
+export const removeTrafficCommand: Command = async (from, args) => {
+  const which = text('Select a topology to remove the sample data from');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+  const removed = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
+    removeTraffic(context, topology),
+  );
+  window.setStatusBarMessage(localize(describeRemoval(removed)), 5000);
+};
+
+async function chooseRate(): Promise<number> {
+  const { rate } = await quickPick<{ label: string; rate?: number }>(
+    [
+      ...RATES.map((one) => ({ label: t('{0} per second', formatCount(one)), rate: one })),
+      { label: t('Another rate…') },
+    ],
+    { placeHolder: t('Select how many commands to send') },
+  );
+  if (rate !== undefined) return rate;
+  const typed = await window.showInputBox({
+    prompt: t('Commands per second'),
+    ignoreFocusOut: true,
+    validateInput(value) {
+      const problem = rateProblem(Number(value));
+      return problem && localize(problem);
+    },
+  });
+  if (typed === undefined) throw new Cancelled();
+  return Number(typed);
+}
+
+async function start(context: CommandContext, topology: TopologySnapshot, traffic: Traffic): Promise<void> {
+  const { title, remarks, lines, run } = proposeTraffic(context, topology, traffic);
+  if (topology.origin === 'discovered')
+    await confirmPlan(localize(title), [...remarks, ...lines], [], t('Start'));
+  const { ended } = await withNotificationProgress(context.log, topology.name, true, run);
+  const warn = (message: string): void => {
+    context.log.warn(`sample traffic on ${topology.name}: ${message}`);
+    void window.showWarningMessage(t('{0}: {1}', topology.name, message));
+  };
+  ended.then(
+    ({ reason, summary }) => reason === 'memory' && warn(localize(summary)),
+    (error: unknown) => warn(error instanceof Failure ? failureSentence(error) : errorMessage(error)),
+  );
+  context.openDashboard(topology.id);
+}

@@ -56,7 +56,7 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   const { keyboard } = workbench.page;
   await dashboard.drawn(old.name).click();
   for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
-  await workbench.menuItems().first().waitFor();
+  await workbench.page.getByRole('menuitem', { name: 'Inspect Node' }).waitFor();
   await keyboard.press('Escape');
   await expect
     .poll(() =>

@@ -58,6 +58,9 @@ const TOPOLOGY_ACTIONS = [
   'saveTopologyReport',
   'howBuilt',
   'changeSettings',
+  'startTraffic',
+  'chooseTraffic',
+  'removeTraffic',
 ] as const;
 
 export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];

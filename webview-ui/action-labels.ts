@@ -68,6 +68,12 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('How This Was Built');
     case 'changeSettings':
       return t('Change Settings…');
+    case 'startTraffic':
+      return t('Start Sample Traffic');
+    case 'chooseTraffic':
+      return t('Sample Traffic…');
+    case 'removeTraffic':
+      return t('Remove Sample Data');
     case 'copyReport':
       return t('Copy as Markdown');
     case 'saveReport':

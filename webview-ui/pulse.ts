@@ -8,6 +8,7 @@ import { clock, duration, localize, number, t } from './l10n';
 import { memo, memoEach } from './memo';
 import { nodesOf, type Scene } from './scene';
 import { OWNERS } from './slots/tints';
+import { trafficControls } from './traffic';
 
 /**
  * Time span of the chart, ms: usually as long as the extension's history. During an outage, the last half minute is
@@ -45,6 +46,7 @@ export function pulse(scene: Scene): VNode {
       'pulse-title',
       t('Commands per second'),
       peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', number(peak))),
+      ...trafficControls(scene),
     ),
     el(
       'div',

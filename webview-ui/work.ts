@@ -10,14 +10,17 @@ export type RunningAction =
       readonly remedies: readonly { readonly title: string; readonly run: () => void }[];
     };
 
-/** Actions that change nothing, so they need not wait for others. */
-const READING: ReadonlySet<CommandCall['action']> = new Set([
+/** Actions that take no lock, so they need not wait for others. */
+const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
   'copyDiagnosis',
   'copyConnectionCode',
   'copyAddress',
   'openCli',
   'showLogs',
   'howBuilt',
+  'startTraffic',
+  'chooseTraffic',
+  'removeTraffic',
 ]);
 
 /** Tracks one action for each node, one for the topology and one for reports. */
@@ -37,7 +40,7 @@ export class RunningActions {
   async start(call: CommandCall): Promise<void> {
     const key = call.name === 'node' ? call.node : call.name === 'report' ? 'report' : '';
     const isFree = this.actions.get(key)?.kind !== 'running';
-    if (!isFree && !READING.has(call.action)) return;
+    if (!isFree && !UNLOCKED.has(call.action)) return;
     if (isFree) this.actions.set(key, { kind: 'running', action: call.action });
     this.changed();
     const result = await this.ask(call);

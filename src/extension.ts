@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { commands, Disposable, type ExtensionContext, ExtensionMode, window, workspace } from 'vscode';
 import { topologyLabApi } from './api/api';
 import type { TopologyLabApi } from './api/types';
+import { endAllTraffic } from './app/running-traffic';
 import { TopologyLocks } from './app/topology-locks';
 import { isLoopback } from './domain/addresses';
 import { errorMessage } from './domain/failure';
@@ -58,7 +59,14 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     ({ monitor, timeline }) => new TimelineStorage(context.workspaceState, timeline, monitor.store, log),
   );
   flush = async () => {
-    await Promise.all([locks.release(), ...[...sessions.all, ...timelines.all].map((one) => one.flush())]);
+    const flushed = [...sessions.all, ...timelines.all].map((one) => one.flush());
+    try {
+      await Promise.all([locks.release(), endAllTraffic(), ...flushed]);
+    } finally {
+      // Not among the subscriptions: VS Code disposes of those without waiting for `deactivate`.
+      sessions.dispose();
+      channel.dispose();
+    }
   };
   const view = new TopologyView(sessions, log);
   const runCall = async (id: string, call: HostCall) =>
@@ -83,7 +91,6 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     storageFolder: context.globalStorageUri.fsPath,
     showLog: () => channel.show(),
   });
-  // Disposed in this order: everything that watches the engines goes before them, and the log goes last.
   context.subscriptions.push(
     followDockerContext(sessions),
     settings.onDiscoveryChange(() => {
@@ -104,8 +111,6 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     documents,
     logs,
     view,
-    sessions,
-    channel,
   );
   const api = topologyLabApi(commandContext);
   if (context.extensionMode !== ExtensionMode.Test) return api;

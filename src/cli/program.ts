@@ -19,6 +19,7 @@ const FEATURES: readonly Feature[] = [
   ['failover', () => import('./commands/failover')],
   ['reshard rebalance', () => import('./commands/migration')],
   ['add remove-node', () => import('./commands/scaling')],
+  ['traffic', () => import('./commands/traffic')],
   ['drill', () => import('./commands/drill')],
   ['backup backups restore import export-backup remove-backup', () => import('./commands/backup')],
   ['export', () => import('./commands/export')],

@@ -72,6 +72,9 @@ export const COMMAND_IDS = [
   'redisTopologyLab.changeVersion',
   'redisTopologyLab.howBuilt',
   'redisTopologyLab.saveTopologyReport',
+  'redisTopologyLab.startTraffic',
+  'redisTopologyLab.chooseTraffic',
+  'redisTopologyLab.removeTraffic',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

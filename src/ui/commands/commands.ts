@@ -66,6 +66,7 @@ import {
   stopAll,
 } from './topologies';
 import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './topology-files';
+import { chooseTrafficCommand, removeTrafficCommand, startTrafficCommand } from './traffic';
 
 /** The implementation of every command in the manifest; the type makes sure that none is missing. */
 export const COMMANDS: Readonly<Record<CommandId, Command>> = {
@@ -141,4 +142,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.changeVersion': changeVersion,
   'redisTopologyLab.howBuilt': howBuilt,
   'redisTopologyLab.saveTopologyReport': saveReport,
+  'redisTopologyLab.startTraffic': startTrafficCommand,
+  'redisTopologyLab.chooseTraffic': chooseTrafficCommand,
+  'redisTopologyLab.removeTraffic': removeTrafficCommand,
 };

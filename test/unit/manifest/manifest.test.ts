@@ -116,6 +116,7 @@ describe('commands', () => {
       'changeSettings',
       'changeVersion',
       'saveTopologyReport',
+      'chooseTraffic',
     ]);
   });
 });

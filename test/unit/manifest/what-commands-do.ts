@@ -140,6 +140,11 @@ export const SECTIONS: readonly Section[] = [
         'Makes the nodes of a cluster announce addresses for clients on this machine or in containers. Nothing is restarted.',
       'redisTopologyLab.runWith': 'Sets REDIS_URL and related variables in new terminals.',
       'redisTopologyLab.runWithout': 'Removes these variables from new terminals.',
+      'redisTopologyLab.startTraffic': 'Creates 1,000 sample keys and sends 200 commands a second to them.',
+      'redisTopologyLab.chooseTraffic':
+        'Starts or changes sample traffic at a rate of your choice, even or with a hot key.',
+      'redisTopologyLab.removeTraffic':
+        'Stops sample traffic, wherever it was started, and deletes its keys.',
     },
   },
   {

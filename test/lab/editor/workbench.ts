@@ -155,6 +155,8 @@ export class Workbench {
    */
   private async openMenu(row: Locator): Promise<void> {
     for (let tries = 0; tries < 4; tries++) {
+      // The tooltip of the row on which the mouse rests would cover the rows below it.
+      await this.page.mouse.move(0, 0);
       const treeTookFocus = await this.page.evaluateHandle(watchFocusLeavingMenu);
       await row.click({ button: 'right' });
       if (!(await treeTookFocus.evaluate((ask) => ask()))) return this.menuItems().first().waitFor();

@@ -1,4 +1,4 @@
-import { isBeingWired } from './exercise/progress';
+import { isBeingWired, knows } from './exercise/progress';
 import { formatBytes, formatDuration } from './format';
 import { clientRefusal, writeRefusal } from './refusals';
 import { lastingLag } from './replica-lag';
@@ -86,7 +86,7 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
       return sentinelOpinionHealth(answer, snapshot);
     case 'data': {
       if (answer.cluster?.state === 'fail' && isBeingWired(snapshot))
-        return health('pending', text('being set up'));
+        return health('pending', clusterSetup(node, snapshot));
       // The node itself works. The error is with those that are missing, and with the topology.
       if (answer.cluster?.state === 'fail') return health('warning', text('cluster down'));
       const r = answer.replication;
@@ -101,6 +101,13 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
         : health('warning', text('disconnected from its master for {0}', formatDuration(since * 1000)));
     }
   }
+}
+
+/** How far a learner has got with a cluster node. */
+function clusterSetup(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
+  const others = nodes.filter((other) => other.id !== node.id);
+  const known = others.filter((other) => knows(node, other)).length;
+  return known < others.length ? text('knows {0} of {1} others', known, others.length) : text('joined');
 }
 
 function masterHealth(node: NodeSnapshot, server: ServerFacts, snapshot: TopologySnapshot): Health {
@@ -205,7 +212,7 @@ export function monitoredName(snapshot: TopologySnapshot): string {
 function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Health {
   const [view] = answer.views;
   if (isBeingWired(snapshot) && !view?.quorumVerdict.startsWith('OK'))
-    return health('pending', text('being set up'));
+    return health('pending', view ? text('no quorum yet') : text('not monitoring yet'));
   if (!view) return { level: 'warning', sentence: text('does not monitor any master') };
   if (answer.tilt) return { level: 'warning', sentence: text('in TILT mode: it only observes') };
   if (`${view.masterIp}:${view.masterPort}` !== majorityMaster(snapshot)) {

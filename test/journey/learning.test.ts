@@ -7,25 +7,27 @@ import { journey, type Traveller } from './journey';
 import { readableTerminal, seeTerminal } from './text';
 import { rowsOf, seeRow } from './tree';
 
-const NAME = 'learn';
 const settings = { ...readableTerminal, 'redisTopologyLab.defaultImage': 'redis:8.0' };
 
 /** Someone who works through an exercise in the dashboard and its terminals. */
 class Learner {
   private constructor(
     private readonly me: Traveller,
+    readonly name: string,
     private readonly nodes: readonly NodeSnapshot[],
     public dashboard: Dashboard,
   ) {}
 
   static async start(me: Traveller, exercise: RegExp): Promise<Learner> {
     const { workbench, ground } = me;
-    await ground.claim(NAME);
+    let name = 'learn';
+    for (let n = 2; await ground.has(name); n++) name = `learn${n}`;
+    await ground.claim(name);
     await workbench.runCommand('Redis Topologies: Start Exercise…');
     await workbench.quickInput.choose(exercise);
-    const dashboard = await Dashboard.shown(workbench, NAME);
-    await seeRow(workbench, NAME, 'Exercise, step 1');
-    return new Learner(me, (await ground.look(NAME)).nodes, dashboard);
+    const dashboard = await Dashboard.shown(workbench, name);
+    await seeRow(workbench, name, 'Exercise, step 1');
+    return new Learner(me, name, (await ground.look(name)).nodes, dashboard);
   }
 
   node(index: number): NodeSnapshot {
@@ -60,7 +62,7 @@ class Learner {
     // redis-cli discards what is typed before its prompt.
     const rows = workbench.terminal().locator('.xterm-rows');
     await expect.poll(() => rows.textContent(), { timeout: 30_000 }).toMatch(/\d>\s*$/);
-    await workbench.page.keyboard.type(line);
+    await workbench.page.keyboard.insertText(line);
     await expect.poll(() => rows.textContent(), { timeout: 30_000 }).not.toMatch(/\d>\s*$/);
     await workbench.page.keyboard.press('Enter');
   }
@@ -76,7 +78,7 @@ class Learner {
 
   async finish(): Promise<void> {
     await this.part('button', 'Save Report…').waitFor();
-    await seeRow(this.me.workbench, NAME, 'healthy');
+    await seeRow(this.me.workbench, this.name, 'healthy');
     await this.me.picture('finished');
   }
 }
@@ -100,6 +102,8 @@ journey(
     expect(await me.ground.run(learner.node(2), 'GET', 'course')).toBe('redis');
     await learner.part('button', 'Save Report…').click();
     await workbench.quickInput.step(/Report/);
+    await workbench.quickInput.accept();
+    await workbench.statusBarItem(/Saved .*-report\.md/).waitFor();
   },
   { settings, tags: ['core'] },
 );
@@ -133,11 +137,11 @@ journey(
       workbench.runCommand('Developer: Reload Window'),
     ]);
     await workbench.openContainer('Redis Topologies');
-    learner.dashboard = await Dashboard.shown(workbench, NAME);
+    learner.dashboard = await Dashboard.shown(workbench, learner.name);
     await learner.reach('Bring the old master back');
     await learner.dashboard.button(`Start ${learner.node(0).name}`).click();
     await learner.reach('Verify the new master');
-    const { nodes } = await ground.look(NAME);
+    const { nodes } = await ground.look(learner.name);
     await learner.type(
       nodes.findIndex((node) => observedRole(node) === 'master'),
       'SET course redis',
@@ -154,8 +158,8 @@ journey(
   async (me) => {
     const { workbench } = me;
     const learner = await Learner.start(me, /Cluster/);
-    await seeRow(workbench, learner.node(5).name, 'being set up');
-    expect((await rowsOf(workbench, NAME)).join()).not.toMatch(/has errors|needs attention|healthy/);
+    await seeRow(workbench, learner.node(5).name, 'knows 0 of 5 others');
+    expect((await rowsOf(workbench, learner.name)).join()).not.toMatch(/has errors|needs attention|healthy/);
     await me.picture('start');
     const others = await Promise.all([1, 2, 3, 4, 5].map((i) => learner.address(i)));
     await learner.type(0, ...others.map((address) => `CLUSTER MEET ${address}`));

@@ -1,6 +1,12 @@
 import { EXERCISES, LESSONS } from '../../src/domain/exercise/lessons';
 import { planStep, type StepAction } from '../../src/domain/exercise/plan-step';
-import { awaitedNodes, currentStep, STEPS, type StepId } from '../../src/domain/exercise/progress';
+import {
+  awaitedNodes,
+  currentStep,
+  isBeingWired,
+  STEPS,
+  type StepId,
+} from '../../src/domain/exercise/progress';
 import { groupBy, namesOf } from '../../src/domain/findings/rule';
 import { configString } from '../../src/domain/quoting';
 import { addressOf } from '../../src/domain/topology';
@@ -26,7 +32,11 @@ export function exerciseRail(scene: Scene): readonly VNode[] {
   return [
     el(
       'section',
-      { key: 'exercise', class: 'exercise', 'aria-labelledby': 'exercise-title' },
+      {
+        key: 'exercise',
+        class: isBeingWired(snapshot) ? 'exercise wiring' : 'exercise',
+        'aria-labelledby': 'exercise-title',
+      },
       heading(
         'exercise-title',
         t('Exercise: {0}', localize(EXERCISES[shape].title)),

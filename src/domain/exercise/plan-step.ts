@@ -67,7 +67,7 @@ const follow: Stage = (snapshot) => {
 /** Corrects the node that the learner has tried, before it touches another. */
 const followFirst: Stage = (snapshot) => {
   const actions = follow(snapshot);
-  if (mastersOf(snapshot).length % snapshot.nodes.length === 0) return actions.slice(0, 1);
+  if (snapshot.nodes.every((node) => observedRole(node) === 'master')) return actions.slice(0, 1);
   return actions.filter(({ node }) => observedRole(node) === 'replica');
 };
 

@@ -1,5 +1,6 @@
 import { publishedAt } from '../src/domain/addresses';
 import { isStopped } from '../src/domain/capabilities';
+import { isBeingWired } from '../src/domain/exercise/progress';
 import { failoverCourses } from '../src/domain/failover/failover-progress';
 import { formatBytes } from '../src/domain/format';
 import { isBeingDemoted, troubles } from '../src/domain/node-health';
@@ -262,7 +263,8 @@ function figures(scene: Scene): VNode {
     masters.length > 0 && cell(t('Keys'), number(sum(masters, (s) => s.keys))),
     all.length > 0 && cell(t('Memory'), formatBytes(sum(all, (s) => s.usedMemory))),
     all.length > 0 && cell(t('Clients'), number(sum(all, (s) => s.connectedClients))),
-    address(scene),
+    // A learner would take it for the address at which the nodes reach each other.
+    !isBeingWired(snapshot) && address(scene),
   );
 }
 

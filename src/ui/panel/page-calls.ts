@@ -40,9 +40,7 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
     const found = store.findNode(call.node) ?? store.findJoining(call.node);
     if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
-  // On the page, `saveReport` is about a drill.
-  const command = call.action === 'saveTopologyReport' ? 'saveReport' : call.action;
-  const id = `redisTopologyLab.${command}` as const;
+  const id = `redisTopologyLab.${call.action}` as const;
   const args = call.name === 'node' ? [call.node, call.fault] : [topologyId, call.finding ?? call.setting];
   const outcome = await runCommand(context, id, args, COMMANDS[id]);
   if (outcome.kind === 'failed') throw new PageFailure(outcome.message, outcome.remedies);

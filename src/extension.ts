@@ -61,7 +61,9 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   flush = async () => {
     const flushed = [...sessions.all, ...timelines.all].map((one) => one.flush());
     try {
-      await Promise.all([locks.release(), endAllTraffic(), ...flushed]);
+      // The removal of sample data adds to the activity, but may take longer than VS Code waits.
+      const removed = endAllTraffic().then(() => Promise.all(sessions.all.map((one) => one.flush())));
+      await Promise.all([locks.release(), removed, ...flushed]);
     } finally {
       // Not among the subscriptions: VS Code disposes of those without waiting for `deactivate`.
       sessions.dispose();

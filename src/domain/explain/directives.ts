@@ -19,6 +19,7 @@ export function explainDirective(line: string): Text | undefined {
 const MEANINGS: Readonly<Record<string, Text>> = {
   port: text('The port for connections without TLS; 0 turns it off.'),
   bind: text('The addresses on which the server accepts connections.'),
+  'bind-source-addr': text('The address from which the server connects to other nodes.'),
   'protected-mode': text(
     'With yes, a server without a password accepts only local connections, which locks out other nodes.',
   ),

@@ -182,6 +182,7 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
           { on: [master.name], lines: ['CLUSTER MYID'] },
           { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
         ]),
+      until: text('If the reply is “Unknown node”, the replica has not heard of its master yet: try again.'),
     },
   ];
 }

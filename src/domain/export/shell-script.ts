@@ -1,12 +1,12 @@
 import { dataUserLines, sentinelUserLines } from '../create/acl';
-import { listening } from '../create/server-config';
 import { HOLDER_SCRIPT } from '../create/shared-network';
 import { CA_CERTIFICATE } from '../create/tls';
-import { shellWord } from '../quoting';
+import { explainDirective } from '../explain/directives';
+import { configWord, shellWord } from '../quoting';
 import { atLeast, type ServerVersion } from '../server-version';
 import type { SlotRange } from '../slots/slot-ranges';
 import { type Text, text } from '../text';
-import { type Blueprint, type BlueprintNode, blueprintMaster } from './blueprint';
+import { type Blueprint, type BlueprintNode, blueprintMaster, sentinelConf } from './blueprint';
 
 /**
  * A topology as a shell script of docker and redis-cli commands, with comments that explain each step. If it needs a
@@ -42,7 +42,7 @@ export function shellScript(blueprint: Blueprint, say: (comment: Text) => string
           ),
         ]
       : []),
-    ...data.flatMap((node) => ['', ...runNode(blueprint, node, conf(blueprint, node))]),
+    ...runNodes(blueprint, data, note),
     ...awaitAll(blueprint, data, note),
     ...(blueprint.shape === 'cluster' ? joinCluster(blueprint, note) : followMaster(blueprint, note)),
     ...(blueprint.shape === 'sentinel' ? addSentinels(blueprint, note) : []),
@@ -63,15 +63,22 @@ function runHolder({ name, holder, nodes }: Blueprint, comment: ScriptComment): 
   ];
 }
 
-function conf(blueprint: Blueprint, node: BlueprintNode): string[] {
-  const lines = node.conf?.trimEnd().split('\n') ?? [
-    ...listening(blueprint, node.port, 'sentinel'),
-    'protected-mode no',
-    'dir /data',
-  ];
-  // The here-document below expands variables, so that the shell can fill in the password; everything else is escaped.
-  const own = lines.map((line) => line.replace(/[\\$`]/g, '\\$&'));
-  return [...own, ...loginLines(blueprint, node)];
+/** The here-documents expand variables, so that the shell can fill in the password; everything else is escaped. */
+const literal = (line: string): string => line.replace(/[\\$`]/g, '\\$&');
+
+/** Explains each directive where it first occurs. */
+function runNodes(blueprint: Blueprint, nodes: readonly BlueprintNode[], comment: ScriptComment): string[] {
+  const explained = new Set<string>();
+  const withComment = (line: string): string[] => {
+    const meaning = explainDirective(line);
+    if (!meaning || explained.has(meaning.key)) return [line];
+    explained.add(meaning.key);
+    return [literal(comment(meaning)), line];
+  };
+  return nodes.flatMap((node) => {
+    const own = (node.conf ?? sentinelConf(blueprint, node)).trimEnd().split('\n').map(literal);
+    return ['', ...runNode(blueprint, node, [...own, ...loginLines(blueprint, node)].flatMap(withComment))];
+  });
 }
 
 /** The server does not run as root, and images of Redis 8 and later may leave files here owned by root. */
@@ -126,31 +133,14 @@ function followMaster(blueprint: Blueprint, comment: ScriptComment): string[] {
 }
 
 function addSentinels(blueprint: Blueprint, comment: ScriptComment): string[] {
-  const { quorum, downAfterMs, failoverTimeoutMs, parallelSyncs } = blueprint.sentinel;
   const masterName = shellWord(blueprint.sentinel.masterName);
   const sentinels = blueprint.nodes.filter((n) => n.role === 'sentinel');
-  const master = blueprintMaster(blueprint);
   return [
     '',
     comment(text('Sentinels. They store what they learn in their own configuration files.')),
-    ...sentinels.flatMap((node) => ['', ...runNode(blueprint, node, conf(blueprint, node))]),
+    ...runNodes(blueprint, sentinels, comment),
     ...awaitAll(blueprint, sentinels, comment),
     '',
-    comment(
-      text(
-        'All monitor the same master under the same name; {0} of them must agree that it is down.',
-        quorum,
-      ),
-    ),
-    ...sentinels.flatMap((s) => [
-      cli(s, `SENTINEL MONITOR ${masterName} ${master?.address} ${master?.port} ${quorum}`, blueprint),
-      ...(blueprint.password ? [sentinelLogin(blueprint, s)] : []),
-      cli(
-        s,
-        `SENTINEL SET ${masterName} down-after-milliseconds ${downAfterMs} failover-timeout ${failoverTimeoutMs} parallel-syncs ${parallelSyncs}`,
-        blueprint,
-      ),
-    ]),
     comment(text('They discover each other through the master within a few seconds.')),
     ...sentinels.map(
       (s) =>
@@ -268,27 +258,24 @@ function cli({ name, port, role }: BlueprintNode, command: string, { appRights, 
 }
 
 /** The configuration lines of a node that contain the password, to be filled in by the shell. */
-function loginLines({ password, appRights, shape, server }: Blueprint, { role }: BlueprintNode): string[] {
+function loginLines(
+  { password, appRights, shape, server, sentinel }: Blueprint,
+  { role }: BlueprintNode,
+): string[] {
+  const masterName = literal(configWord(sentinel.masterName));
   if (!appRights) {
-    if (!password || role === 'sentinel') return [];
+    if (!password) return [];
+    if (role === 'sentinel') return [`sentinel auth-pass ${masterName} $IN_HEX`];
     const forSentinels = shape === 'sentinel' ? ['user default on ">$IN_CONF" >$IN_HEX ~* &* +@all'] : [];
     return ['requirepass "$IN_CONF"', 'masterauth "$IN_CONF"', ...forSentinels];
   }
   const its = '$IN_CONF';
   const passwords = { admin: its, app: its, replication: its, sentinel: its };
   const users = { shape, server, rights: appRights, passwords };
-  return role === 'sentinel' ? sentinelUserLines(users) : dataUserLines(users);
-}
-
-/**
- * Tells a sentinel how to log in to its master. The password is passed via standard input to keep it off command lines.
- */
-function sentinelLogin(
-  { appRights, tls, sentinel: { masterName } }: Blueprint,
-  { name, port }: BlueprintNode,
-): string {
-  const set = `${tlsOptions({ tls })}-p ${port} -x SENTINEL SET ${shellWord(masterName)}`;
-  if (!appRights) return `printf '%s' "$IN_HEX" | docker exec -i ${name} redis-cli ${set} auth-pass`;
-  const command = `printf "%s" "$REDISCLI_AUTH" | redis-cli --user admin ${set} auth-user sentinel auth-pass`;
-  return `docker exec -e REDISCLI_AUTH ${name} sh -c ${shellWord(command)}`;
+  if (role !== 'sentinel') return dataUserLines(users);
+  return [
+    ...sentinelUserLines(users),
+    `sentinel auth-user ${masterName} sentinel`,
+    `sentinel auth-pass ${masterName} ${its}`,
+  ];
 }

@@ -38,7 +38,7 @@ const ANNOUNCES = 'cluster-announce-hostname 127.0.0.1\ncluster-preferred-endpoi
 test('a cluster that was made for clients in containers and sends them to this machine now is exported as it is now', () => {
   const now = cluster(undefined, '127.0.0.1');
   const { compose, script } = exported(now);
-  expect([count(compose, ANNOUNCES), count(script, ANNOUNCES)]).toEqual([3, 3]);
+  expect([count(compose, ANNOUNCES), count(script.replace(/^# .*\n/gm, ''), ANNOUNCES)]).toEqual([3, 3]);
   expect(JSON.parse(topologyFile(specToRepeat(now)))).toMatchObject({ clients: 'host' });
 });
 

@@ -70,9 +70,13 @@ test.each(HOSTILE)('the script of commands takes %j for a name', (name) => {
   const said = readFileSync(words, 'utf8').split('\0');
   const after = (...before: string[]) =>
     said.filter((_, i) => before.every((word, j) => said[i - before.length + j] === word));
-  expect(new Set(after('SENTINEL', 'MONITOR'))).toEqual(new Set([name]));
-  // Once by the script, once by the shell in the container.
-  expect(new Set(after('SENTINEL', 'SET'))).toEqual(new Set([name]));
+  expect(after('SENTINEL', 'CKQUORUM')).toEqual([name]);
+  const lines = readFileSync(configuration, 'utf8').split('\n').map(configWords);
+  expect(lines.filter(([first]) => first === 'sentinel').map((line) => line.slice(1, 3))).toEqual(
+    ['monitor', 'down-after-milliseconds', 'failover-timeout', 'parallel-syncs', 'auth-pass'].map(
+      (setting) => [setting, name],
+    ),
+  );
   expect(after('--entrypoint', 'sh')).toContain(name);
   expect(readFileSync(configuration, 'utf8').split('\n')).toContain(EXTRA);
 });

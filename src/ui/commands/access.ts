@@ -45,13 +45,15 @@ export const copyConnectionCode: Command = async (from, args) => {
   const location = await choosePlace(topology, connectionInfo(topology, 'host', false).onlyOn);
   const { code, info } = await connectionCode(context, topology, client, location);
   await env.clipboard.writeText(code);
+  const getCertificate =
+    location === 'host' && !info.onlyOn
+      ? offerCommand(t('Set in New Terminals…'), 'redisTopologyLab.runWith', topology.id)
+      : offerCommand(t('Export CA Certificate…'), 'redisTopologyLab.exportCa', topology.id);
   inform(
     log,
     copiedNote(client, code, info, requiresClientCertificates(topology)),
     ...(info.password ? [offerPassword(topology.id)] : []),
-    ...(location === 'host' && code.includes(CA_VARIABLE)
-      ? [offerCommand(t('Set in New Terminals…'), 'redisTopologyLab.runWith', topology.id)]
-      : []),
+    ...(code.includes(CA_VARIABLE) ? [getCertificate] : []),
     { title: t('Open in Editor'), run: () => showDocument(code, client.language) },
   );
 };
@@ -92,6 +94,9 @@ function copiedNote(
     read.length > 0
       ? t('Copied code for {0}. It reads {1} from the environment.', client.name, read.join(', '))
       : t('Copied code for {0}.', client.name),
+    ...(read.includes(CA_VARIABLE)
+      ? [t('{0} is the path of the topology’s CA certificate.', CA_VARIABLE)]
+      : []),
     ...(password && !read.includes(PASSWORD_VARIABLE) ? [t('It does not contain the password.')] : []),
     ...(onlyOn ? [t('It works only on {0}.', onlyOn)] : []),
     ...(certificates ? [t('The servers also require a client certificate: add one to the code.')] : []),
@@ -262,10 +267,9 @@ export const runWith: Command = async (from, args) => {
   const topology = (await monitor.askAll(chosen.id)) ?? chosen;
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = connectionInfo(topology, 'host', password !== undefined);
-  const variables = environmentOf(info);
   await demandWayIn(monitor, topology, info);
   const withPassword = password !== undefined && (await wantsPassword());
-  if (withPassword) variables[PASSWORD_VARIABLE] = password;
+  const variables = environmentOf(info, withPassword ? password : undefined);
   const trusted = await trustedFile(monitor, topology.id, storageFolder);
   if (trusted !== undefined) variables[CA_VARIABLE] = trusted;
   terminalEnvironment.clear();
@@ -274,14 +278,15 @@ export const runWith: Command = async (from, args) => {
   tellInTerminals(true);
   const have = t('Set in new terminals: {0}.', Object.keys(variables).join(', '));
   const missing = password !== undefined && !withPassword;
-  inform(log, have, ...(missing ? [offerPassword(topology.id)] : []));
+  const open = { title: t('Open Terminal'), run: () => window.createTerminal().show() };
+  inform(log, have, open, ...(missing ? [offerPassword(topology.id)] : []));
 };
 
 async function wantsPassword(): Promise<boolean> {
   const items = [
     {
       label: t('With the password'),
-      detail: t('Every program in the terminal can read it from {0}.', PASSWORD_VARIABLE),
+      detail: t('Every program in the terminal can read it from {0}.', `REDIS_URL, ${PASSWORD_VARIABLE}`),
       with: true,
     },
     { label: t('Without the password'), with: false },

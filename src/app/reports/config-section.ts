@@ -13,7 +13,14 @@ interface ConfigDifference {
 
 /** The effective lines of a configuration file: no comments, secrets masked. */
 export function linesThatSay(file: string): string[] {
-  return meaningful(file).map(maskSecrets);
+  return meaningful(file).map((line) => {
+    // In a file, even a value that reads like prose ("requirepass failed") is a password.
+    const [, start = '', name = '', value = ''] =
+      /^(sentinel\s+(auth-pass)\s+\S+\s+)(.*)$/is.exec(line) ??
+      /^((?:sentinel\s+)?(\S+)\s*)(.*)$/is.exec(line) ??
+      [];
+    return maskSecrets(start + maskValue(name, value));
+  });
 }
 
 /**

@@ -50,3 +50,9 @@ describe('changes since', () => {
     expect(change).toEqual({ directive: 'requirepass', inFile: true, expected: MASK, running: MASK });
   });
 });
+
+test('a password that reads like prose or like a placeholder is hidden too', () => {
+  expect(
+    linesThatSay('requirepass "<abc>"\nsentinel auth-pass m failed\nsentinel sentinel-pass pair'),
+  ).toEqual(['requirepass •••', 'sentinel auth-pass m •••', 'sentinel sentinel-pass •••']);
+});

@@ -17,7 +17,6 @@ journey('hand one of a cluster’s masters over by the dashboard’s button', 'h
   await workbench.quickInput.row(master.name).first().waitFor();
   await me.picture('1-which-master');
   await workbench.quickInput.choose(master.name);
-  await handover.chooseReplica();
   await handover.agree('2-question', 'CLUSTER FAILOVER');
   await handover.seen(dashboard, '3-handed-over');
   await dashboard.health('All 16384 slots').waitFor();

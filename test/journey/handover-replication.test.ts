@@ -22,8 +22,10 @@ journey(
 
     const back = new Handover(me, topology, replica, master);
     await workbench.runCommand('Redis Topologies: Failover…');
-    await workbench.quickInput.row(topology.name).first().waitFor();
-    await workbench.quickInput.choose(topology.name);
+    // The topology is only asked for if the engine has others.
+    const question = workbench.quickInput.widget.getByPlaceholder(/^Select /);
+    if (!(await question.getAttribute('placeholder'))?.includes('replica of'))
+      await workbench.quickInput.choose(topology.name);
     await back.chooseReplica();
     await back.agree('3-question-back');
     await back.seen(dashboard, '4-back');

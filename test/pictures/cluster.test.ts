@@ -46,10 +46,8 @@ scene('a cluster: how it is, in dark and light; moving slots; mending', 'Dark Mo
   const endTraffic = traffic(ground, made.nodes);
   await sleep(40_000);
   await dashboard.button('Failover…').click();
-  for (const { name } of [first, heir]) {
-    await quickInput.row(name).first().waitFor();
-    await quickInput.choose(name);
-  }
+  await quickInput.row(first.name).first().waitFor();
+  await quickInput.choose(first.name);
   await workbench.answerDialog(`Fail over from ${first.name} to ${heir.name}?`, 'Fail Over');
   await workbench.notification(`${heir.name} is now master`).waitFor();
   await workbench.clearNotifications();

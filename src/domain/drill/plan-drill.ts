@@ -357,10 +357,10 @@ function stepsOf({
       ? text('as soon as clients can write again, after {0} at the latest', formatDuration(atMostMs))
       : text('after {0}', formatDuration(atMostMs));
   return [
-    text('Write small keys to {0} continuously, as a program would', names),
+    text('Writing small keys to {0} continuously, as a program would', names),
     begin(victim.name),
     ...(end ? [text('{0}: {1}', end(victim.name), until)] : []),
-    text('Check that every acknowledged write is still there, then delete the keys'),
+    text('Checking that every acknowledged write is still there, then deleting the keys'),
   ];
 }
 

@@ -28,7 +28,7 @@ import { confirmDeletion } from './confirm';
 import { inform, newPasswordNote, offerPassword } from './inform';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle } from './quick-pick';
 
 /** Saves a topology's current data under a name. */
 export const saveDataCommand: Command = async (from, args) => {
@@ -181,7 +181,7 @@ async function choose(
       id,
       name,
       label: `$(warning) ${name}`,
-      description: t('of {0}', topology),
+      description: name === topology ? '' : t('of {0}', topology),
       detail: t('Incomplete: another window is still saving it, or it was interrupted.'),
     })),
   ];
@@ -265,7 +265,7 @@ async function chooseRestoreTarget(
       : []),
     ...others.map((target) => item(target, '')),
   ];
-  const chosen = await quickPick(items, {
+  const chosen = await pickUnlessSingle(items, {
     placeHolder: t('Where do you want to restore "{0}"?', backup.name),
     matchOnDescription: true,
   });
@@ -283,7 +283,10 @@ function savedDataItem(backup: Backup): QuickPickItem {
   const keys = totalKeys(backup);
   return {
     label: `$(database) ${backup.name}`,
-    description: t('of {0} · {1}', backup.topology.name, backup.server),
+    description:
+      backup.name === backup.topology.name
+        ? backup.server
+        : t('of {0} · {1}', backup.topology.name, backup.server),
     detail: t(
       '{0} · {1} keys · {2}',
       new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),

@@ -25,7 +25,7 @@ import { firstFolder, placeOf, writeChosenFile } from './chosen-files';
 import { confirmSharedContainers } from './confirm';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /** Breaks a node while clients write, and opens the report on it. The second argument may specify the fault. */
 export const drillCommand: Command = async (from, args) => {
@@ -93,7 +93,7 @@ async function chooseVictim(topology: TopologySnapshot): Promise<NodeSnapshot> {
     .map((node) => ({ label: node.name, description: localize(describeNode(node, topology)), node }));
   if (items.length === 0) throw new Failure(text('No node of {0} is running', topology.name));
   const placeHolder = t('Select a node to break');
-  const picked = await quickPick(items, { placeHolder, matchOnDescription: true });
+  const picked = await pickUnlessSingle(items, { placeHolder, matchOnDescription: true });
   return picked.node;
 }
 

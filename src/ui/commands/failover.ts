@@ -21,7 +21,7 @@ import { isSelected, selectedFirst } from '../tree/selection';
 import { askingAboutLoss } from './accept-loss';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /**
  * Fails over to a replica; invoked on a topology, a master or a replica. If the master is lost, it offers to promote a
@@ -90,7 +90,7 @@ async function chooseReplica(master: string, able: readonly Candidate[]): Promis
     candidate,
   }));
   const placeHolder = t('Select the replica of {0} to promote', master);
-  const picked = await quickPick(items, { placeHolder, matchOnDescription: true });
+  const picked = await pickUnlessSingle(items, { placeHolder, matchOnDescription: true });
   if (picked.candidate.unfit) throw new Failure(picked.candidate.unfit);
   return picked.candidate;
 }

@@ -19,7 +19,7 @@ import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst, selectedRow } from '../tree/selection';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /** What a command acts on, with the context of its engine, which may not be the one that the command started with. */
 interface PickedTopology {
@@ -63,7 +63,13 @@ export async function pickTopology(
     detail: localize(topologyHealth(topology).sentence),
     topology,
   }));
-  const chosen = await quickPick(items, {
+  // Stopping may ask nothing further, and whoever selected a topology that is no candidate did not mean another one.
+  const mustAsk =
+    able === 'stoppableAll' ||
+    allTopologies(monitor).some(
+      ({ topology }) => isSelected(topology.id) && !topologyCapabilities(topology).includes(able),
+    );
+  const chosen = await (mustAsk ? quickPick : pickUnlessSingle)(items, {
     placeHolder: localize(which),
     matchOnDescription: true,
   });
@@ -115,10 +121,12 @@ export async function pickNodes(
   const several = monitor.beside.length > 0;
   const items = topologiesToPick(monitor).flatMap((one) => itemsOf(one, several, isAble));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  const picked = await window.showQuickPick(items, {
-    placeHolder: localize(which),
-    matchOnDescription: true,
-  });
+  const [only, ...others] = items.filter(({ candidate }) => candidate);
+  const onlyReads = able === undefined || able === 'logs' || able === 'reachable';
+  const picked =
+    onlyReads && others.length === 0
+      ? only
+      : await window.showQuickPick(items, { placeHolder: localize(which), matchOnDescription: true });
   if (!picked?.candidate) throw new Cancelled();
   return { context: from.at(picked.candidate.node.id), chosen: [picked.candidate] };
 }

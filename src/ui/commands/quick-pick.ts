@@ -15,6 +15,15 @@ export async function quickPick<T extends QuickPickItem>(
   return picked;
 }
 
+/** Like {@link quickPick}, but takes a single item without asking. What follows must name it, or be harmless. */
+export async function pickUnlessSingle<T extends QuickPickItem>(
+  items: readonly T[],
+  options: QuickPickOptions,
+): Promise<T> {
+  const [only, ...others] = items;
+  return only && others.length === 0 ? only : quickPick(items, options);
+}
+
 /**
  * Like {@link quickPick}, but usable before all items are known.
  * @param all replaces `first` when it arrives; the highlighted item stays highlighted if it is among them

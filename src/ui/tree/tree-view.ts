@@ -83,7 +83,8 @@ export class TopologyView implements Disposable {
    */
   #describe(): void {
     const { all, several, main } = this.sessions;
-    const title = several ? t('{0} engines', all.length) : main.name;
+    const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local socket'));
+    const title = several ? t('{0} engines', all.length) : name;
     if (title !== '' && this.#view.title !== title) this.#view.title = title;
   }
 }

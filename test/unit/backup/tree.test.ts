@@ -30,3 +30,15 @@ test('backups stay in the tree without topologies, unless the welcome text has t
 test("a backup's name cannot lead its export out of the chosen folder", () => {
   expect(exportFolderName({ name: 'a/../..\\订单 12:30' })).toBe('a-订单-12-30-backup');
 });
+
+test('a backup that is named after its topology does not repeat the name', () => {
+  const sessions = sessionsWith();
+  const { store } = sessions.main.monitor;
+  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  store.setSaved([backup, { ...backup, id: 'b2', name: 'shop' }]);
+  expect(topRows(sessions)[0]?.children?.map(({ view }) => view.description)).toEqual([
+    'of shop · 0 keys',
+    '0 keys',
+  ]);
+  sessions.dispose();
+});

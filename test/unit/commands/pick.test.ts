@@ -86,3 +86,14 @@ test('no selected node is left out silently because it is on another engine', as
   ]);
   await expect(pick('alpha#n0', 'gamma#n1')).rejects.toThrow('The selected nodes are on different engines');
 });
+
+test('the only candidate is taken without asking, unless it would be stopped or another topology is selected', async () => {
+  engines.get('current')?.setTopologies([{ ...replication('alpha'), state: 'creating' }]);
+  expect((await pickTopology(context, [], text('Which?'), 'verifiable')).topology.name).toBe('gamma');
+  expect(offered).toEqual([]);
+  choices.push('gamma', 'gamma');
+  await pickTopology(context, [], text('Which?'), 'stoppableAll');
+  selectRow('alpha');
+  await pickTopology(context, [], text('Which?'), 'verifiable');
+  expect(offered).toEqual([['gamma'], ['gamma']]);
+});

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { Dashboard } from './dashboard';
 import { englishIn } from './english';
 import { journey } from './journey';
-import { wholeDocument } from './text';
+import { renderedDocument } from './text';
 import { rowOf, rowsOf, seeRow } from './tree';
 import { Wizard } from './wizard';
 
@@ -67,7 +67,7 @@ journey(
 
     await workbench.chooseFromMenu(rowOf(workbench, node), '查看节点详情');
     await workbench.tab(`${node}.md`).waitFor();
-    const headings = (await wholeDocument(workbench)).split('\n').filter((line) => line.startsWith('## '));
+    const headings = await (await renderedDocument(workbench, node)).locator('h2').allInnerTexts();
     demandChinese('the document', headings.join(' | '));
     await picture('inspect');
 

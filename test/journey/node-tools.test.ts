@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { journey } from './journey';
-import { clipboard, readableTerminal, seeOutput, seeTerminal, wholeDocument } from './text';
+import { clipboard, readableTerminal, renderedDocument, seeOutput, seeTerminal } from './text';
 import { rowOf, seeRow } from './tree';
 
 const password = 'v3ry.Secret-w0rd';
@@ -19,7 +19,8 @@ journey(
 
     await workbench.chooseFromMenu(row, 'Inspect Node');
     await workbench.tab(`${replica.container.name}.md`).waitFor();
-    const told = await wholeDocument(workbench);
+    const details = await renderedDocument(workbench, replica.container.name);
+    const told = await details.textContent();
     await picture('1-inspect');
     const sections = [
       'Container',
@@ -30,7 +31,8 @@ journey(
       'Keyspace',
       'Configuration',
     ];
-    for (const section of sections) expect(told).toMatch(new RegExp(`^## .*${section}`, 'im'));
+    const headings = (await details.locator('h2').allInnerTexts()).join();
+    for (const section of sections) expect(headings).toContain(section);
     for (const fact of [
       replica.container.ip ?? '',
       `127.0.0.1:${replica.port}`,

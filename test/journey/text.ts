@@ -1,3 +1,5 @@
+import type { Locator } from 'playwright-core';
+import { webviewHolding } from '../lab/editor/webview';
 import type { Workbench } from '../lab/editor/workbench';
 
 /** The text on the clipboard. */
@@ -14,6 +16,12 @@ export async function wholeDocument(workbench: Workbench): Promise<string> {
   // Clears the selection, which would cover the text in screenshots.
   await page.keyboard.press('Control+Home');
   return (await clipboard(workbench)).replaceAll('\r', '');
+}
+
+/** The rendered Markdown document that contains these words. */
+export async function renderedDocument({ page }: Workbench, says: string): Promise<Locator> {
+  const selector = `.markdown-body:has-text(${JSON.stringify(says)})`;
+  return (await webviewHolding(page, selector, 60_000)).locator(selector);
 }
 
 /** Waits for a text in the visible output channel. */

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
-import { wholeDocument } from './text';
+import { renderedDocument } from './text';
 import { demandHealthyRows, rowOf, seeRow } from './tree';
 
 journey('verify, stop all, start all and remove a topology', 'whole', async (me) => {
@@ -11,7 +11,7 @@ journey('verify, stop all, start all and remove a topology', 'whole', async (me)
 
   await workbench.chooseFromMenu(rowOf(workbench, name), 'Verify');
   await workbench.tab(`${name} verified`).waitFor();
-  const report = await wholeDocument(workbench);
+  const report = await (await renderedDocument(workbench, name)).textContent();
   await picture('1-verified');
   expect(report).toMatch(/All \d+ checks passed\./);
   expect(report).toContain('16384');

@@ -1,0 +1,123 @@
+import { marked } from 'marked';
+import { afterAll, expect, test } from 'vitest';
+import { applicationOn } from '../../../src/app/application';
+import { diagnoseTopology } from '../../../src/app/diagnose';
+import { failOver } from '../../../src/app/failover';
+import { explainTopology } from '../../../src/app/report';
+import { markdownText } from '../../../src/app/reports/document';
+import { queryTopology } from '../../../src/app/topologies';
+import { configWords } from '../../../src/domain/quoting';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import type { Shape, Spec } from '../../../src/domain/spec';
+import { render } from '../../../src/domain/text';
+import { findNodeByName, masterOf, ownSlots } from '../../../src/domain/topology';
+import { waitReady } from '../../../src/operations/create/bring-up';
+import { createTopology } from '../../../src/operations/create/create-topology';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { Bed, lookAt, node, work } from '../create/bed';
+
+const bed = new Bed();
+const app = applicationOn(bed.monitor, 'test', '0');
+afterAll(async () => {
+  await bed.dispose();
+  await app.close();
+});
+
+const PASSWORD = 'two "wordz" 4711';
+const IN_HEX = Buffer.from(PASSWORD).toString('hex');
+const PATIENCE = { timeout: 60_000, interval: 200 };
+
+const explain = async (id: string): Promise<string> =>
+  markdownText(await explainTopology(app, id, work()), (words) => render(words));
+
+/** Does what the document says, and nothing else. @param blanks what to type in place of some words */
+async function follow(
+  markdown: string,
+  topology: TopologySnapshot,
+  blanks: Map<string, string>,
+): Promise<void> {
+  const type = async (name: string, line: string): Promise<string> =>
+    String(
+      await bed.run(
+        findNodeByName(topology, name),
+        ...configWords(line).map((word) => blanks.get(word) ?? word),
+      ),
+    );
+  let names: string[] = [];
+  for (const token of marked.lexer(markdown)) {
+    names = /^On (.*):/.exec(token.raw)?.[1]?.split(', ') ?? names;
+    for (const line of token.type === 'code' ? token.text.trim().split('\n') : [])
+      for (const name of names) {
+        const reply = await type(name, line);
+        if (line === 'CLUSTER MYID') blanks.set(`<id-of-${name}>`, reply);
+      }
+    const [, command, shown, where] =
+      /^Wait until (.*) shows (.*) on (all|these) nodes/.exec(token.raw) ?? [];
+    if (command === undefined) continue;
+    for (const name of where === 'all' ? topology.nodes.map((n) => n.name) : names)
+      await expect.poll(() => type(name, command), PATIENCE).toContain(shown);
+  }
+}
+
+const layoutOf = (topology: TopologySnapshot): unknown[] =>
+  topology.nodes.map((n) => [n.name, masterOf(n, topology)?.name, ownSlots(n)]);
+
+test.each<[Shape, string, Partial<Spec>]>([
+  ['replication', 'redis:7.0', { auth: 'none' }],
+  ['replication', 'valkey/valkey:8.1', { auth: 'password' }],
+  ['sentinel', 'redis:7.0', { auth: 'none', clients: 'host' }],
+  ['sentinel', 'redis:8.0', { auth: 'password', masterName: 'mymaster' }],
+  ['sentinel', 'valkey/valkey:9.1', { auth: 'users', tls: true }],
+  ['cluster', 'valkey/valkey:9.1', { auth: 'none' }],
+  ['cluster', 'redis:8.6', { auth: 'password' }],
+])(
+  'the commands turn unconnected nodes into the same healthy topology: %s, %s, %j',
+  { timeout: 240_000 },
+  async (shape, image, changes) => {
+    const spec = await bed.spec(shape, image, changes);
+    const password = spec.auth === 'password' ? PASSWORD : undefined;
+    const created = await bed.create(spec, { password });
+    await failOver(app, created, node(created, (n) => n.intended === 'replica').id, work());
+    const markdown = await explain(created.id);
+    const original = bed.get(created.id);
+    expect(markdown.match(/.*See the server’s documentation.*/g)).toBeNull();
+    const { users = {} } = await bed.monitor.credentials.secretsOf(original.id);
+    for (const secret of ['wordz', IN_HEX, ...Object.values(users)]) expect(markdown).not.toContain(secret);
+    expect(markdown, 'the hash of a password').not.toMatch(/[0-9a-f]{64}/);
+    await removeByLabel(await bed.engine(), original.id);
+    await bed.monitor.relist();
+
+    const { id } = await createTopology(bed.monitor, spec, { password }, work(), { unconnected: true });
+    bed.adopt(id);
+    await lookAt(bed.monitor, id);
+    const fresh = bed.get(id);
+    expect(layoutOf(fresh)).toEqual(fresh.nodes.map(({ name }) => [name, undefined, []]));
+    expect(await explain(id)).toContain('the roles that its nodes were created for');
+    // The new network may have other addresses.
+    const blanks = new Map(
+      original.nodes.map((n) => [n.container.ip ?? '', findNodeByName(fresh, n.name).container.ip ?? '']),
+    );
+    blanks.set('<password>', (await bed.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
+    await follow(markdown, fresh, blanks);
+
+    await waitReady(bed.monitor, id, PATIENCE.timeout, work());
+    await expect
+      .poll(async () => (await diagnoseTopology(app, id)).health, PATIENCE)
+      .toMatchObject({ level: 'ok' });
+    expect(layoutOf(await queryTopology(app, id))).toEqual(layoutOf(original));
+    await removeByLabel(await bed.engine(), id);
+  },
+);
+
+test('a timeout with two masters names the check as failed', async () => {
+  const topology = await bed.create(await bed.spec('replication', 'redis:8.0'));
+  await bed.run(
+    node(topology, (n) => n.intended === 'replica'),
+    'REPLICAOF',
+    'NO',
+    'ONE',
+  );
+  await expect(waitReady(bed.monitor, topology.id, 0, work())).rejects.toThrow(
+    'Check failed: Exactly one node is master',
+  );
+});

@@ -1,0 +1,66 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { projectDir } from '../lab/paths';
+import { Dashboard } from './dashboard';
+import { journey } from './journey';
+import { readableTerminal, renderedDocument, seeTerminal } from './text';
+import { rowOf, seeRow } from './tree';
+
+/** Connects with nothing but the terminal's environment. */
+const WHO_AM_I = `
+const Redis = require(${JSON.stringify(join(projectDir, 'node_modules/ioredis'))});
+const ca = require('node:fs').readFileSync(process.env.REDIS_CA_FILE);
+const redis = new Redis(process.env.REDIS_URL, { tls: { ca } });
+redis.acl('WHOAMI').then((user) => console.log('logged in as', user)).finally(() => redis.disconnect());
+`;
+
+journey(
+  'with TLS and users: see how it was built, save a report, and connect from a terminal',
+  'report',
+  async ({ workbench, ground, editor, picture }) => {
+    const { page, quickInput } = workbench;
+    const { name, nodes } = await ground.make('replication', { replicas: 1, auth: 'users', tls: true });
+    const [master, replica] = nodes;
+    if (!master || !replica) throw new Error('no two nodes');
+    await seeRow(workbench, name, 'healthy');
+    expect(await page.locator('.part.sidebar .title-label').textContent()).not.toMatch(/unix:/i);
+
+    await rowOf(workbench, name).hover();
+    await rowOf(workbench, name).getByRole('button', { name: 'How This Was Built' }).click();
+    const built = await renderedDocument(workbench, `REPLICAOF ${master.container.ip} ${master.port}`);
+    await picture('1-built');
+    await built.getByRole('row', { name: /tls-replication yes.*use TLS/ }).scrollIntoViewIfNeeded();
+    await picture('2-configuration');
+
+    const dashboard = await Dashboard.open(workbench, name);
+    // There is only one replica, so no list comes first.
+    await dashboard.button('Failover…').click();
+    await workbench.answerDialog(`Fail over from ${master.name} to ${replica.name}?`, 'Fail Over');
+    await workbench.notification(`${replica.name} is now master`).waitFor();
+    await workbench.clearNotifications();
+    await dashboard.frame.getByRole('button', { name: 'Save Report…' }).click();
+    await expect.poll(() => quickInput.input.inputValue(), { timeout: 30_000 }).toContain('-report.md');
+    await quickInput.accept();
+    const report = await renderedDocument(workbench, 'checks passed');
+    await report.getByText(`${replica.name} is now master;`).first().scrollIntoViewIfNeeded();
+    await picture('3-report');
+    const file = join(editor.server.profile.workspaceDir, `${name}-report.md`);
+    expect(readFileSync(file, 'utf8')).toContain(`${master.name}> INFO replication`);
+
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect', 'Set REDIS_URL in New Terminals…');
+    await quickInput.row('With the password').waitFor();
+    await quickInput.accept();
+    await workbench
+      .notification('Set in new terminals')
+      .getByRole('button', { name: 'Open Terminal' })
+      .click();
+    await workbench.terminal().click();
+    const program = join(editor.server.profile.workspaceDir, 'whoami.cjs');
+    writeFileSync(program, WHO_AM_I);
+    await page.keyboard.type(`${process.execPath} ${program}\n`);
+    await seeTerminal(workbench, 'logged in as app');
+    await picture('4-terminal');
+  },
+  { settings: readableTerminal },
+);

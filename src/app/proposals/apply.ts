@@ -1,4 +1,9 @@
-import { type Applied, changesAnything, type Difference } from '../../domain/apply/apply-plan';
+import {
+  type Applied,
+  changesAnything,
+  type Difference,
+  describeDifference,
+} from '../../domain/apply/apply-plan';
 import { planLines, planRemarks } from '../../domain/apply/describe-plan';
 import type { ApplyRequest } from '../../domain/apply/wanted-spec';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
@@ -31,7 +36,12 @@ export async function proposeApply(
   const changes = changesAnything(plan);
   return {
     title: changes ? text('Change {0}?', topology.name) : text('{0} is already as requested', topology.name),
-    remarks: [...plan.losses, ...(checked?.notes ?? []), ...planRemarks(plan)],
+    remarks: [
+      ...plan.losses,
+      ...plan.differences.map(describeDifference),
+      ...(checked?.notes ?? []),
+      ...planRemarks(plan),
+    ],
     lines: planLines(plan),
     differences: plan.differences,
     wanted: plan.goal.wanted,

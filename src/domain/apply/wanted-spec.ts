@@ -3,7 +3,7 @@ import { majorityOf } from '../scaling/sizes';
 import type { Spec } from '../spec';
 import { text } from '../text';
 import { normalizeFields, specFromFields, type TopologyFields } from '../topology-fields';
-import { SHAPE_SCHEMAS, SHAPES } from '../topology-schema';
+import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../topology-schema';
 
 /** What a topology should become. */
 export interface ApplyRequest {
@@ -52,6 +52,11 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
     kept.quorum = quorumFor(current, given.sentinels);
   const fixed = pick((field) => NEVER_COMPARED.includes(field));
   const { seed: _loaded, ...changes } = given;
+  // A misspelled field has to be refused even if its value is null.
+  const unknown = Object.keys(fields).filter(
+    (field) => fields[field] === null && !(field in topologySchema.shape),
+  );
+  for (const field of unknown) changes[field] = '';
   const wanted = specFromFields({ shape, ...kept, ...changes, ...fixed }, current.name);
   return { ...wanted, ...(current.seeded && { seeded: true }) };
 }

@@ -112,6 +112,10 @@ test.each([
   { extraConfig: ['dbfilename x.rdb'] },
 ])('%j needs a new topology', (fields) => expect(() => plan(fields)).toThrow(CannotChangeInPlace));
 
+test('resetting a misspelled field is refused', () => {
+  expect(() => plan({ maxmemory: null })).toThrow('does not describe a valid topology');
+});
+
 test('a majority stays a majority when only the number of sentinels is given', () => {
   const five = { fields: { sentinels: 5 }, omitted: 'keep' } as const;
   expect(wantedSpec(spec('sentinel'), five)).toMatchObject({ quorum: 3 });

@@ -92,7 +92,7 @@ async function loadShard(
     {
       image,
       // The shell turns into the server; a process beside it stops the server when the input closes.
-      script: `${link}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$) & exec ${product}-server /${CONFIG}`,
+      script: `${link}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${product}-server /${CONFIG}`,
       volume: { name: volume, target: SAVED_DIR, readOnly: true },
     },
     (id) => putFiles(engine, id, '/', [conf], { signal }),

@@ -35,7 +35,8 @@ import { OVERRIDDEN, Rejected, type Trial, type TrialServer, withTrialServer } f
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
- * what those write. The nodes themselves only save their configuration and a snapshot.
+ * what those write. The nodes themselves only save their configuration and a snapshot, for which the topology
+ * must be locked.
  * @throws Failure if the change is impossible; LossRefused, Cancelled
  */
 export async function checkRestart(
@@ -249,6 +250,8 @@ async function tryData(
       return { notes, way };
     });
   } finally {
+    // Another operation may need the file to take the node's data through a restart.
+    await operation.proveLock?.();
     await tidy(await monitor.connect(), node.container.id, source, dump, monitor.log);
   }
 }

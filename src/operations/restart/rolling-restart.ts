@@ -4,10 +4,10 @@ import { listBackups, listBackupVolumes } from '../../docker/volumes';
 import { type Backup, suggestedBackupName } from '../../domain/backup';
 import { assertChecks } from '../../domain/checks';
 import { Failure } from '../../domain/failure';
+import { LossRefused } from '../../domain/loss';
 import { monitoredName } from '../../domain/node-health';
-import type { OperationContext } from '../../domain/operation-context';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
 import {
-  isDataNode,
   type NodeChange,
   needsImage,
   nextStep,
@@ -16,6 +16,7 @@ import {
 } from '../../domain/restart/restart-plan';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { createBackup, deleteBackup } from '../backup/create-backup';
 import { startNodes } from '../lifecycle';
@@ -64,12 +65,25 @@ export async function rollingRestart(
     const topology = await currentTopology(monitor, topologyId);
     const pending = await nodesLacking(monitor, topology, change, settings);
     const backup = await backUp(monitor, topology, change, operation);
-    const outcome = await restartAll(monitor, topology, pending, change, operation);
+    const outcome = await restartAll(monitor, topology, pending, change, operation).catch(
+      (error: unknown) => {
+        throw partlyDone(explained(unfinished, error));
+      },
+    );
     await readBack(monitor, topologyId, change, settings, operation);
     return { ...outcome, backup, notes: [...notes, ...outcome.notes] };
   } catch (error) {
     throw explained(unfinished, error);
   }
+}
+
+/** The advice of a single step may say that nothing was changed, which is not true of the whole. */
+function partlyDone(error: unknown): unknown {
+  if (!(error instanceof Failure) || error instanceof LockLost || error instanceof LossRefused) return error;
+  const next = text(
+    'Nodes that have already restarted keep the change. Fix the cause, then apply it again to continue.',
+  );
+  return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error });
 }
 
 /** Cleans up after an interrupted run. */
@@ -86,7 +100,7 @@ async function recover(
   await finishHandOver(monitor, topology.id, operation);
 }
 
-/** A run that continues another keeps its backup: a new one might be in a format that the old image cannot read. */
+/** Once a master has the new image, the earlier backup is kept: the old image might be unable to read a new one. */
 async function backUp(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
@@ -100,7 +114,8 @@ async function backUp(
   const [earlier] = saved
     .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
     .sort((a, b) => b.at - a.at);
-  if (earlier && topology.nodes.some((node) => isDataNode(node) && !needsImage(node, change))) return earlier;
+  if (earlier && topology.nodes.some((node) => observedRole(node) === 'master' && !needsImage(node, change)))
+    return earlier;
   const free = suggestedBackupName(name, saved);
   for (const { labels } of await listBackupVolumes(engine)) {
     // No finished backup has this name, so an interrupted run has left the volume.

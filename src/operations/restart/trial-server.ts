@@ -54,6 +54,7 @@ export async function withTrialServer<T>(
   trial: Trial,
   signal: AbortSignal,
   act: (server: TrialServer) => Promise<T>,
+  portsLeft = 5,
 ): Promise<T> {
   const { topology, node, image, snapshot } = trial;
   const engine = await monitor.connect();
@@ -73,7 +74,7 @@ export async function withTrialServer<T>(
       if (from) await copyFile(engine, from, { container: id, folder: TRIAL_DIR }, signal);
   };
   // The shell turns into the server; a process beside it stops the server when the input closes.
-  const script = `cd ${TRIAL_DIR}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$) & exec ${command.map(shellWord).join(' ')}`;
+  const script = `cd ${TRIAL_DIR}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command.map(shellWord).join(' ')}`;
   const options = { image, script, user: runsAs.user ?? '', purpose: trialPurpose(topology.id) };
   const helper = await holdContainer(engine, options, fill, signal);
   const place = {
@@ -91,12 +92,12 @@ export async function withTrialServer<T>(
       { signal, timeoutMs: LOADED_MS },
     );
     if (!helper.hasEnded()) return await act({ name: node.name, connection, containerId: helper.id });
-    if (!PORT_TAKEN.test(helper.words())) throw rejection(trial, helper.words());
+    if (portsLeft === 0 || !PORT_TAKEN.test(helper.words())) throw rejection(trial, helper.words());
   } finally {
     connection.close();
     await helper.release();
   }
-  return withTrialServer(monitor, trial, signal, act);
+  return withTrialServer(monitor, trial, signal, act, portsLeft - 1);
 }
 
 function isolated({ config: { conf, nodesConf }, snapshot }: Trial, port: number): NodeConfig {
@@ -118,10 +119,18 @@ function isolated({ config: { conf, nodesConf }, snapshot }: Trial, port: number
 /** Directives for which a temporary server does not report what the node would. */
 export const OVERRIDDEN: readonly string[] = ['loglevel', 'unixsocket', 'cluster-port', 'bind-source-addr'];
 
-function rejection({ node, image, snapshot }: Trial, output: string): Rejected {
+function rejection({ node, image, snapshot }: Trial, output: string): Failure {
   const unloaded = loadFailure(node.name, image, output);
   const badLine = /^>>> (.*)\n(.*)/m.exec(output);
   const why = badLine ? `${badLine[1]}: ${badLine[2]}` : unloaded.why;
+  // Without a complaint, it was killed, which says nothing about its files.
+  if (!/error|can't|fatal|unknown|invalid|wrong|fail|exiting|abort/i.test(why ?? '') && !badLine)
+    return new Failure(text('The change could not be tried, so no node was changed'), {
+      why,
+      next: text(
+        'A temporary server exited. Check that the engine has enough memory for two more copies of a node.',
+      ),
+    });
   return snapshot
     ? new Rejected(unloaded.what, {
         why,

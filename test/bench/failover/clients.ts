@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import Redis, { Cluster } from 'ioredis';
+import Redis, { Cluster, type RedisOptions } from 'ioredis';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Client } from './writer';
 
@@ -18,15 +18,18 @@ function natMap(topology: TopologySnapshot): Record<string, { host: string; port
   );
 }
 
+export type Access = Pick<RedisOptions, 'username' | 'password' | 'tls'>;
+
 /** A client of the topology's shape. */
-export function clientFor(topology: TopologySnapshot, password: string | undefined): Client {
+export function clientFor(topology: TopologySnapshot, login: Access | string | undefined): Client {
+  const access = typeof login === 'object' ? login : { password: login };
   switch (topology.shape) {
     case 'replication':
-      return listClient(ports(topology, false), password);
+      return listClient(ports(topology, false), access);
     case 'sentinel':
-      return sentinelClient(topology, password);
+      return sentinelClient(topology, access);
     case 'cluster':
-      return clusterClient(topology, password);
+      return clusterClient(topology, access);
   }
 }
 
@@ -36,7 +39,7 @@ const ports = (topology: TopologySnapshot, sentinels: boolean) =>
     .map((n) => n.container.publishedPort ?? n.port);
 
 /** Knows all addresses and writes to the one that says it is master (ROLE). */
-function listClient(candidates: readonly number[], password: string | undefined): Client {
+function listClient(candidates: readonly number[], access: Access): Client {
   let redis: Redis | undefined;
   const plain = {
     connectTimeout: 500,
@@ -53,7 +56,7 @@ function listClient(candidates: readonly number[], password: string | undefined)
       redis?.disconnect();
       redis = undefined;
       for (const port of candidates) {
-        const found = new Redis(port, HOST, { ...plain, password, enableReadyCheck: false });
+        const found = new Redis(port, HOST, { ...plain, ...access, enableReadyCheck: false });
         found.on('error', ignore);
         const role = await found
           .connect()
@@ -72,9 +75,11 @@ function listClient(candidates: readonly number[], password: string | undefined)
 }
 
 /** ioredis with sentinels: connects to whom they name; on READONLY and loss of connection it asks them again. */
-function sentinelClient(topology: TopologySnapshot, password: string | undefined): Client {
+function sentinelClient(topology: TopologySnapshot, access: Access): Client {
   const redis = new Redis({
-    password,
+    ...access,
+    ...(access.username && { sentinelUsername: access.username, sentinelPassword: access.password }),
+    ...(access.tls && { enableTLSForSentinelMode: true, sentinelTLS: access.tls }),
     sentinels: ports(topology, true).map((port) => ({ host: HOST, port })),
     name: topology.name,
     natMap: natMap(topology),
@@ -92,12 +97,12 @@ function sentinelClient(topology: TopologySnapshot, password: string | undefined
 }
 
 /** ioredis Cluster: follows redirections. */
-function clusterClient(topology: TopologySnapshot, password: string | undefined): Client {
+function clusterClient(topology: TopologySnapshot, access: Access): Client {
   const cluster = new Cluster(
     ports(topology, false).map((port) => ({ host: HOST, port })),
     {
       natMap: natMap(topology),
-      redisOptions: { password },
+      redisOptions: access,
       clusterRetryStrategy: () => 10,
       retryDelayOnFailover: 5,
       slotsRefreshInterval: 0,

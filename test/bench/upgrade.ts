@@ -1,0 +1,63 @@
+import type { Shape, Spec } from '../../src/domain/spec';
+import { deleteBackup } from '../../src/operations/backup/create-backup';
+import { runFailover } from '../../src/operations/failover/run-failover';
+import { rollingRestart } from '../../src/operations/restart/rolling-restart';
+import { Bed, work } from '../engine/create/bed';
+import type { BenchResult, BenchRow } from '../lab/bench-row';
+import { median } from '../lab/median';
+import type { Say } from '../lab/say';
+import { underWriteApart } from './failover/under-write-apart';
+
+const FAILOVERS = 3;
+
+/** A cluster node can be elected again only after four node timeouts. */
+const SPECS: readonly (readonly [Shape, Partial<Spec>])[] = [
+  ['replication', {}],
+  ['sentinel', {}],
+  ['cluster', { nodeTimeoutMs: 3000 }],
+];
+
+/**
+ * A writer's longest wait during a whole upgrade from Redis 7.0 to 8.0, with its trials and backup, against that during a
+ * failover of the same topology. Shapes may be named: `npm run bench -- upgrade cluster`.
+ */
+export async function run(say: Say): Promise<BenchResult> {
+  const wanted = process.argv.slice(3);
+  const rows: BenchRow[] = [];
+  for (const [shape, changes] of SPECS) {
+    if (wanted.length > 0 && !wanted.includes(shape)) continue;
+    const bed = new Bed();
+    try {
+      rows.push(await compare(bed, await bed.spec(shape, 'redis:7.0', changes), say));
+    } finally {
+      await bed.dispose();
+    }
+  }
+  return { section: 'upgrade', rows };
+}
+
+async function compare(bed: Bed, spec: Spec, say: Say): Promise<BenchRow> {
+  const { monitor } = bed;
+  const { id } = await bed.create(spec);
+  const plain: number[] = [];
+  for (let i = 0; i < FAILOVERS; i++)
+    plain.push((await underWriteApart(id, (master) => runFailover(monitor, id, master, work()))).waitedMs);
+  const { result, waitedMs, lost, acknowledged } = await underWriteApart(id, () =>
+    rollingRestart(monitor, id, { image: 'redis:8.0' }, work()),
+  );
+  if (result.backup) await deleteBackup(await bed.engine(), result.backup.id);
+  say(
+    `${spec.shape}: waited ${Math.round(waitedMs)} ms, lost ${lost} of ${acknowledged}; failovers ${plain.map(Math.round).join(', ')} ms`,
+  );
+  const ratio = waitedMs / median(plain);
+  return {
+    what: `${spec.shape}: longest wait of a writer, against a failover`,
+    ours: waitedMs,
+    theirs: median(plain),
+    unit: 'ms',
+    ratio,
+    goal: '<= 2 and 0 lost',
+    met: ratio <= 2 && lost === 0,
+    runs: 1,
+  };
+}

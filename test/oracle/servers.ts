@@ -1,7 +1,7 @@
 /** Writes and reads data as any client would. To be a check on the product, it imports none of it and avoids DUMP. */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Redis } from 'ioredis';
+import { Redis, type RedisOptions } from 'ioredis';
 import type { Command, DataSet, Features } from './data-set';
 
 /** A description of every key by database and name, and of the functions. */
@@ -12,9 +12,20 @@ interface Server {
   readonly isMaster: boolean;
 }
 
-/** @param ports of all data nodes, on this machine */
-async function withServers<T>(ports: readonly number[], act: (servers: Server[]) => Promise<T>): Promise<T> {
-  const clients = ports.map((port) => new Redis(port, '127.0.0.1', { retryStrategy: null, protocol: 2 }));
+/** A port on this machine, if necessary with what it takes to log in. */
+type Port = number | Pick<RedisOptions, 'port' | 'username' | 'password' | 'tls'>;
+
+/** @param ports of all data nodes */
+async function withServers<T>(ports: readonly Port[], act: (servers: Server[]) => Promise<T>): Promise<T> {
+  const clients = ports.map(
+    (port) =>
+      new Redis({
+        ...(typeof port === 'number' ? { port } : port),
+        host: '127.0.0.1',
+        retryStrategy: null,
+        protocol: 2,
+      }),
+  );
   try {
     return await act(
       await Promise.all(
@@ -53,7 +64,7 @@ async function featuresOf(client: Redis): Promise<Features> {
 
 /** Replaces all data. Every master is offered every key, so the servers decide where it belongs. */
 export function writeData(
-  ports: readonly number[],
+  ports: readonly Port[],
   generate: (features: Features) => DataSet,
 ): Promise<DataSet> {
   return withServers(ports, async (servers) => {
@@ -77,7 +88,7 @@ export function writeData(
 }
 
 /** Sets every server's maxmemory to what it uses plus the headroom, or lifts the limit. */
-export function limitMemory(ports: readonly number[], policy: string, headroom?: number): Promise<void> {
+export function limitMemory(ports: readonly Port[], policy: string, headroom?: number): Promise<void> {
   return withServers(ports, async (servers) => {
     for (const { client } of servers) {
       const limit = headroom === undefined ? 0 : Number(await infoField(client, 'used_memory')) + headroom;
@@ -90,7 +101,7 @@ export function limitMemory(ports: readonly number[], policy: string, headroom?:
 }
 
 /** What the masters hold together. @throws if a key is on the wrong master, or a replica differs from its master */
-export function readData(ports: readonly number[]): Promise<Contents> {
+export function readData(ports: readonly Port[]): Promise<Contents> {
   return withServers(ports, async (servers) => {
     const all = new Map<string, string>();
     const masters = new Map<Redis, Contents>();

@@ -1,0 +1,65 @@
+import { afterAll, expect, test } from 'vitest';
+import type { Shape, Spec } from '../../../src/domain/spec';
+import { topologyHealth } from '../../../src/domain/topology-health';
+import { restartNodes } from '../../../src/operations/lifecycle';
+import { checkRestart } from '../../../src/operations/restart/check-restart';
+import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
+import { SLOW_CORE } from '../core';
+import { Bed, node, work } from '../create/bed';
+import { refused } from '../users/as-user';
+import { containersOf, isMaster, keepingData, versions, withTopology } from './checked-data';
+
+const bed = new Bed();
+afterAll(() => bed.dispose(), 60_000);
+
+const IMAGES = { 'redis 8': 'redis:8', 'valkey 9': 'valkey/valkey:9' };
+const SECURED = { tls: true, auth: 'users' } as const;
+const timeout = 400_000;
+
+function upgrade(
+  shape: Shape,
+  server: keyof typeof IMAGES,
+  changes: Partial<Spec>,
+  failovers: number,
+): Promise<void> {
+  return withTopology(bed, shape, changes, async (topology) => {
+    const { id, nodes } = topology;
+    const change = { image: IMAGES[server] };
+    const containers = await containersOf(bed, topology);
+    const outcome = await keepingData(bed, topology, async () => {
+      const checked = await checkRestart(bed.monitor, id, change, work());
+      expect(checked.wayBack).toBe(false);
+      const done = await rollingRestart(bed.monitor, id, change, work(), checked);
+      expect(done.notes).toEqual(checked.notes);
+      return done;
+    });
+    expect(outcome).toMatchObject({ failovers, backup: { server: expect.stringContaining('redis 7.0') } });
+    expect(outcome.restarted.toSorted()).toEqual(nodes.map(({ name }) => name).sort());
+    expect(versions(bed.get(id))).toEqual([server]);
+    expect(await containersOf(bed, topology)).toEqual(containers);
+    await bed.see(id, 'healthy', 30_000, (now) => topologyHealth(now).level === 'ok');
+    const app = await bed.monitor.credentials.loginOf(id, 'app');
+    for (const one of nodes)
+      expect(await refused(bed.monitor, one, app, ['CLIENT SETINFO lib-name x'])).toEqual([]);
+    expect(await rollingRestart(bed.monitor, id, change, work())).toEqual({
+      restarted: [],
+      failovers: 0,
+      notes: [],
+    });
+    // The files that a server has written among older peers must still let it start.
+    if (failovers > 0) await restartNodes(bed.monitor, [node(topology, isMaster).id], work());
+  });
+}
+
+test('upgrades Sentinel with clients on the host from Redis 7.0 to 8', { ...SLOW_CORE, timeout }, () =>
+  upgrade('sentinel', 'redis 8', { clients: 'host', replicas: 1 }, 1),
+);
+
+test.each<Parameters<typeof upgrade>>([
+  ['replication', 'redis 8', { persistence: 'none' }, 1],
+  ['replication', 'valkey 9', { persistence: 'rdb' }, 1],
+  ['sentinel', 'valkey 9', SECURED, 1],
+  ['cluster', 'redis 8', {}, 3],
+  ['cluster', 'valkey 9', SECURED, 3],
+  ['cluster', 'valkey 9', { replicasPerMaster: 0, persistence: 'none' }, 0],
+])('upgrades %s from Redis 7.0 to %s with %j', upgrade, timeout);

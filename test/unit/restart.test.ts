@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { forImage, type ImageTraits, withChange } from '../../src/domain/restart/changed-config';
+import { trialConf, trialNodesConf } from '../../src/domain/restart/trial-config';
+import { defaultSpec } from '../../src/domain/spec';
+
+const redis = (major: number, minor: number, module: string): ImageTraits => ({
+  server: { product: 'redis', major, minor, full: '' },
+  modulePaths: [module],
+  moduleConf: `loadmodule ${module}\n`,
+});
+
+test('a change removes a setting under each of its names, and adds its lines once', () => {
+  const change = { remove: ['slave-priority'], add: ['rename-command KEYS ""'] };
+  const once = withChange('port 1\nreplica-priority 5\nSLAVE-PRIORITY 6\n', change);
+  expect(once).toBe('port 1\nrename-command KEYS ""\n');
+  expect(withChange(once, change)).toBe(once);
+});
+
+test("another image gets its own modules and permissions, and the user's additions stay", () => {
+  const spec = { ...defaultSpec('cluster', 'c', 'redis'), auth: 'users' } as const;
+  const [old, next] = [redis(7, 0, '/old.so'), redis(8, 4, '/new.so')];
+  const conf = 'loadmodule /own.so\nuser replication on -@all +psync +get\nloadmodule /old.so\n';
+  const changed = forImage(conf, 'data', spec, old, next);
+  expect(changed).toBe(
+    'loadmodule /own.so\nuser replication on -@all +psync +get +cluster|syncslots\nloadmodule /new.so\n',
+  );
+  expect(forImage(changed, 'data', spec, next, old)).toBe(conf);
+});
+
+test('a temporary server gets the address of no other node', () => {
+  const conf = [
+    'replicaof',
+    'slaveof',
+    'sentinel monitor m',
+    'sentinel known-replica m',
+    'sentinel known-sentinel m',
+  ]
+    .map((directive) => `${directive} 10.0.0.2 7001\n`)
+    .join('');
+  expect(trialConf(conf, 12_000)).not.toMatch(/10\.0\.0\.2|7001/);
+  const own = `${'a'.repeat(40)} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-9\n`;
+  const other = (place: string): string => `${'b'.repeat(40)} ${place} - 0 0 2 connected 10\n`;
+  expect(trialNodesConf(own + other('10.0.0.2:7001@17001,,tls-port=0 master'))).toBe(
+    own + other(':0@0,,tls-port=0 master,noaddr'),
+  );
+});

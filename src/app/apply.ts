@@ -30,14 +30,23 @@ export interface CheckedChange {
 
 /** Plans a change of a running topology. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
 export async function planChange(
-  { monitor }: Application,
-  { id }: TopologySnapshot,
+  app: Application,
+  topology: TopologySnapshot,
   request: ApplyRequest,
   operation: OperationContext,
 ): Promise<CheckedChange> {
-  const plan = await prepareApply(monitor, id, request, operation);
+  const plan = await prepareApply(app.monitor, topology.id, request, operation);
   const restart = plan.steps.find((step) => step.kind === 'restart');
-  return { request, plan, checked: restart && (await checkRestart(monitor, id, restart.change, operation)) };
+  if (!restart) return { request, plan, checked: undefined };
+  // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
+  const checked = await runOperation(
+    app,
+    topology,
+    { doing: text('Checking {0}', topology.name) },
+    operation,
+    (own) => checkRestart(app.monitor, topology.id, restart.change, own),
+  );
+  return { request, plan, checked };
 }
 
 /** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */

@@ -1,0 +1,34 @@
+import { writeSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { applicationOn } from '../../../src/app/application';
+import { proposeApply } from '../../../src/app/proposals/apply';
+import { queryTopology } from '../../../src/app/topologies';
+import { resolveEndpoint } from '../../../src/docker/endpoint';
+import { silentLog } from '../../../src/domain/log';
+import { NEVER } from '../../../src/domain/operation-context';
+import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { atNewPoint } from './interrupt';
+
+/** A process that applies a request, and is killed at a point that it prints. */
+async function main(): Promise<void> {
+  const { id, request, passed } = JSON.parse(process.argv[2] ?? '');
+  const monitor = new EngineMonitor({
+    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    log: silentLog,
+  });
+  const app = applicationOn(monitor, 'a test', '0.0.0');
+  await monitor.connect();
+  const proposal = await proposeApply(app, await queryTopology(app, id), request, {
+    signal: NEVER,
+    step: () => {},
+  });
+  const step = atNewPoint(passed, (point) => {
+    writeSync(1, point);
+    process.kill(process.pid, 'SIGKILL');
+  });
+  await proposal.run({ signal: NEVER, step });
+  await app.close();
+  process.exit(0);
+}
+
+void main();

@@ -1,0 +1,112 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { build } from 'esbuild';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { listLeaseVolumes, removeVolume } from '../../../src/docker/volumes';
+import type { ApplyRequest } from '../../../src/domain/apply/wanted-spec';
+import { Cancelled } from '../../../src/domain/failure';
+import { slotsByMaster } from '../../../src/domain/migration/moves';
+import { sizesOf } from '../../../src/domain/scaling/sizes';
+import { countSlots } from '../../../src/domain/slots/slot-ranges';
+import { projectDir } from '../../lab/paths';
+import { deleteBackupsOf } from '../../search/backups';
+import { ApplyBed, only } from './apply-bed';
+import { atNewPoint } from './interrupt';
+
+const bed = new ApplyBed();
+const folder = mkdtempSync(join(tmpdir(), 'apply-'));
+const script = join(folder, 'apply-until-killed.cjs');
+
+// It is started dozens of times, which takes seconds each from the sources.
+beforeAll(async () => {
+  symlinkSync(join(projectDir, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  const entryPoints = [join(__dirname, 'apply-until-killed.ts')];
+  await build({
+    entryPoints,
+    outfile: script,
+    bundle: true,
+    platform: 'node',
+    external: ['ssh2'],
+    mainFields: ['module', 'main'],
+  });
+  return () => rmSync(folder, { recursive: true });
+}, 60_000);
+
+/** @returns the point at which it was interrupted; empty if there was none left */
+type Attempt = (request: ApplyRequest, passed: readonly string[]) => Promise<string>;
+
+const killed: Attempt = async (request, passed) => {
+  const child = spawn(process.execPath, [script, JSON.stringify({ id: bed.id, request, passed })]);
+  const [point, errors, [code]] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ]);
+  if (!point && code !== 0) throw new Error(errors);
+  // Spares the next run the 8 s after which it would take over the lock.
+  const engine = await bed.engine();
+  for (const { name } of await listLeaseVolumes(engine, bed.id)) await removeVolume(engine, name);
+  return point;
+};
+
+const canceled: Attempt = async (request, passed) => {
+  const controller = new AbortController();
+  let point = '';
+  const step = atNewPoint(passed, (reached) => {
+    point = reached;
+    controller.abort();
+  });
+  await (await bed.propose(request)).run({ signal: controller.signal, step }).catch((error: unknown) => {
+    if (!(error instanceof Cancelled)) throw error;
+  });
+  return point;
+};
+
+describe.each([
+  ['killed', killed, 'redis:7.0'],
+  ['canceled', canceled, 'valkey/valkey:9.1'],
+])('%s at every step, applying again finishes', (_, attempt, image) => {
+  async function persist(request: ApplyRequest): Promise<void> {
+    const passed: string[] = [];
+    do {
+      passed.push(
+        await attempt(request, passed).catch((cause: unknown) => {
+          throw new Error(`failed after:\n${passed.join('\n')}`, { cause });
+        }),
+      );
+    } while (passed.at(-1));
+    expect(passed.length).toBeGreaterThan(4);
+    expect(await bed.propose(request)).toMatchObject({ changes: false });
+    const volumes = (await bed.leftovers(bed.id)).filter((one) => one.startsWith('volume'));
+    expect(volumes, 'one per node, and the spec').toHaveLength(bed.get(bed.id).nodes.length + 1);
+  }
+
+  test('growing and shrinking a cluster', async () => {
+    await bed.begin('cluster', image, { masters: 1, replicasPerMaster: 1 });
+    const expectKept = await bed.fill(6);
+    await persist(only({ masters: 2, persistence: 'rdb' }));
+    expect(slotsByMaster(bed.get(bed.id)).map(({ slots }) => countSlots(slots) > 8000)).toEqual([true, true]);
+    expect(await bed.setting('appendonly')).toEqual(Array(4).fill('no'));
+    await expectKept();
+    await persist(only({ masters: 1 }));
+    expect(sizesOf(bed.get(bed.id))).toMatchObject({ masters: 1, replicas: 1 });
+    await expectKept();
+  }, 900_000);
+
+  test('a new version, new settings and fewer nodes under sentinels', async () => {
+    await bed.begin('sentinel', 'redis:7.0', { replicas: 2, sentinels: 2 });
+    const created = bed.get(bed.id);
+    onTestFinished(() => deleteBackupsOf(bed.app, created));
+    const expectKept = await bed.fill(7);
+    await persist(
+      only({ image: 'redis:8.0', replicas: 1, sentinels: 1, extraConfig: ['databases 20', 'hz 20'] }),
+    );
+    expect(bed.get(bed.id).nodes.map(({ container }) => container.image)).toEqual(Array(3).fill('redis:8.0'));
+    expect([await bed.setting('databases'), await bed.setting('hz')].flat()).toEqual(Array(4).fill('20'));
+    await expectKept();
+  }, 900_000);
+});

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { fieldsOf } from '../../../src/domain/parse/sentinel';
+import { sizesOf } from '../../../src/domain/scaling/sizes';
+import { render } from '../../../src/domain/text';
+import { Unavailable } from '../../lab/unavailable';
+import { whileWriting } from '../scaling/cluster-writer';
+import { ApplyBed, only } from './apply-bed';
+
+const bed = new ApplyBed();
+
+test.each(['redis:8.6', 'valkey/valkey:9.1'])(
+  'a cluster grows and shrinks without losing a write, on %s',
+  async (image) => {
+    await bed.begin('cluster', image, { masters: 1, replicasPerMaster: 0 });
+    const kept = await whileWriting(bed, bed.id, async () => {
+      const { programs } = await bed.apply(
+        only({ masters: 3, replicas: 1, nodeTimeoutMs: 15_000, maxmemoryMb: 200 }),
+      );
+      expect(programs).not.toEqual([]);
+      expect(sizesOf(bed.get(bed.id))).toMatchObject({ masters: 3, replicas: 3 });
+      expect(await bed.setting('cluster-node-timeout')).toEqual(Array(6).fill('15000'));
+      await bed.expectHealthy(bed.id);
+      await bed.apply(only({ masters: 1, replicas: 0, clients: 'host' }));
+    });
+    expect(await bed.setting('cluster-announce-hostname')).toEqual(['127.0.0.1']);
+    expect(kept.acknowledged).toBeGreaterThan(0);
+    expect(kept.lost).toEqual([]);
+  },
+  300_000,
+);
+
+test('a single server becomes a Sentinel topology, whose size and timeouts then change', async () => {
+  await bed.begin('replication', 'redis:8.0', { replicas: 0 });
+  const expectKept = await bed.fill(5);
+  const option = (name: string): Promise<unknown[]> =>
+    Promise.all(
+      bed
+        .get(bed.id)
+        .nodes.filter(({ intended }) => intended === 'sentinel')
+        .map(async (node) => fieldsOf(await bed.run(node, 'SENTINEL', 'MASTER', 'mymaster'))?.get(name)),
+    );
+  await bed.apply(
+    only({ shape: 'sentinel', replicas: 2, sentinels: 1, masterName: 'mymaster', downAfterMs: 20_000 }),
+  );
+  await bed.apply(only({ sentinels: 3, failoverTimeoutMs: 90_000 }));
+  expect(await option('quorum')).toEqual(['2', '2', '2']);
+  expect(await option('failover-timeout')).toEqual(['90000', '90000', '90000']);
+  await bed.expectHealthy(bed.id);
+  await bed.apply(only({ sentinels: 1, replicas: 1, downAfterMs: 15_000 }));
+  expect(await option('quorum')).toEqual(['1']);
+  expect(await option('num-slaves')).toEqual(['1']);
+  expect(await option('down-after-milliseconds')).toEqual(['15000']);
+  await expectKept();
+}, 300_000);
+
+test('a new shard that lacks the search indexes says so', async () => {
+  await bed.begin('cluster', process.env.LAB_MODULES_IMAGE ?? 'redis:8.0', {
+    masters: 1,
+    replicasPerMaster: 0,
+  });
+  const master = bed.master(bed.id);
+  if (String(await bed.run(master, 'COMMAND', 'INFO', 'FT._LIST')) === '')
+    throw new Unavailable('an image with FT._LIST');
+  await bed.run(master, 'FT.CREATE', 'books', 'SCHEMA', 'title', 'TEXT');
+  const { remarks } = await bed.apply(only({ masters: 2 }));
+  expect(remarks.map((remark) => render(remark)).join()).toContain(
+    `without the search indexes of ${master.name} (books)`,
+  );
+}, 120_000);

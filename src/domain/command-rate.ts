@@ -28,7 +28,7 @@ export interface Reading {
 /** Readings that are closer together are too noisy, and those further apart say nothing about the present. ms */
 const INTERVAL_MS = { shortest: 500, longest: 65_000 };
 
-/** Takes out the calls that other nodes make at a known average rate, but not evenly. */
+/** Takes out the calls that we or other nodes make at a known average rate, but not evenly. */
 class Allowance {
   #left = Number.POSITIVE_INFINITY;
 
@@ -44,6 +44,7 @@ class Allowance {
 export class CommandRate {
   readonly #pings = new Allowance();
   readonly #hellos = new Allowance();
+  readonly #probes = new Allowance();
   #last: Reading | undefined;
   #rate: number | undefined;
 
@@ -63,6 +64,7 @@ export class CommandRate {
     const sentinels = Math.max(last.sentinels, now.sentinels);
     // A master that was just promoted has received commands as a replica.
     const replicated = now.replicated ?? last.replicated;
+    const connected = growth(last.accepted, now.accepted);
     let sum = 0;
     for (const [name, total] of now.calls) {
       if (replicated?.has(name)) continue;
@@ -70,12 +72,15 @@ export class CommandRate {
       if (name === 'publish') {
         // Each sentinel announces itself every two seconds.
         sum += this.#hellos.excess(calls, (sentinels * seconds) / 2, sentinels * 2);
+      } else if (name === 'pfcount') {
+        // Diagnosis sends one over a new connection, to find out whether writes are paused.
+        sum += this.#probes.excess(calls, Math.min(connected, 2), 2);
       } else if (name !== 'ping') {
         sum += calls;
       } else if (now.clients > 0) {
         // Sentinels ping at most once a second by default, a master less often, and we once per connection.
         const peers = sentinels + (replicated ? 1 : 0);
-        sum += this.#pings.excess(calls, peers * seconds + growth(last.accepted, now.accepted), peers + 2);
+        sum += this.#pings.excess(calls, peers * seconds + connected, peers + 2);
       }
     }
     return sum;

@@ -10,6 +10,7 @@ import { live } from '../test/lab/lifetime';
 import { type Say, timedSay } from '../test/lab/say';
 import { checkPage } from './start/check';
 import { desktopCode, openDesktop } from './start/desktop';
+import { packOpener, writeOpener } from './start/opener';
 import { startOptions } from './start/options';
 import { makeSample, removeSample, type Sample } from './start/sample';
 import { describeSample, welcome } from './start/welcome';
@@ -23,10 +24,15 @@ async function imageForSample(say: Say): Promise<string> {
   return image;
 }
 
-async function serve(vsix: string, port: number | undefined, atEnd: AtEnd, say: Say): Promise<EditorServer> {
+async function serve(
+  vsix: readonly string[],
+  port: number | undefined,
+  atEnd: AtEnd,
+  say: Say,
+): Promise<EditorServer> {
   await ensureEditor(say);
   say('starting VS Code');
-  const server = await startServer({ vsix: [vsix], port });
+  const server = await startServer({ vsix, port });
   let stopping = false;
   void server.ended.then(() => stopping || say('VS Code has stopped unexpectedly'));
   atEnd(() => {
@@ -63,11 +69,13 @@ live(async (atEnd) => {
     sample = await makeSample(image, say);
   }
 
+  const opener = sample && writeOpener(sample.id);
   let url: string | undefined;
   if (code) {
-    await openDesktop(code, say);
+    await openDesktop(code, opener, say);
   } else {
-    const server = await serve(await extensionVsix(say), options.port, atEnd, say);
+    const vsix = await Promise.all([extensionVsix(say), ...(opener ? [packOpener(opener)] : [])]);
+    const server = await serve(vsix, options.port, atEnd, say);
     url = `${server.url}/`;
     if (options.check) {
       if (sample) console.log(`\n${describeSample(sample)}\n`);

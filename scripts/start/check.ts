@@ -1,13 +1,14 @@
 import type { Browser } from 'playwright-core';
 import { launchBrowser } from '../../test/lab/editor/browser';
 import { type EditorServer, workbenchUrl } from '../../test/lab/editor/server';
+import { webviewHolding } from '../../test/lab/editor/webview';
 import { Workbench } from '../../test/lab/editor/workbench';
 import { messageOf, type Say } from '../../test/lab/say';
 import { healthySampleRow } from './sample';
 
 const healthyWithinMs = 60_000;
 
-/** Opens the page like a user would. @returns whether the tree lists the sample as healthy */
+/** Opens the page like a user would. @returns whether the sample is shown as healthy and with traffic */
 export async function checkPage(server: EditorServer, expectSample: boolean, say: Say): Promise<boolean> {
   const browser = await launchBrowser();
   try {
@@ -29,12 +30,19 @@ async function look(
   let trouble: string | undefined;
   try {
     await page.goto(workbenchUrl(server));
-    await workbench.openContainer('Redis Topologies');
     if (expectSample) {
       say('waiting for the sample to be healthy in VS Code');
       await workbench.treeRow(healthySampleRow).waitFor();
       await workbench.expand(healthySampleRow);
+      const dashboard = await webviewHolding(page, '.deck', healthyWithinMs);
+      await dashboard.getByRole('button', { name: 'Stop and Remove' }).waitFor();
+      const rate = await dashboard
+        .locator('.deck')
+        .getByText(/[1-9]\d\d\/s/)
+        .textContent();
+      say(`the dashboard has opened and shows commands at ${rate}`);
     } else {
+      await workbench.openContainer('Redis Topologies');
       // Without a sample, the tree shows either a welcome text or the user's own topologies.
       await page.locator('.part.sidebar').locator('.welcome-view-content, [role=treeitem]').first().waitFor();
     }
@@ -46,6 +54,9 @@ async function look(
     `\nThe Redis Topologies view shows:\n${rows.map((row) => `  ${row}`).join('\n') || '  (no rows)'}\n`,
   );
   say(`screenshot: ${await workbench.screenshot('start-check')}`);
-  if (trouble) say(`the sample was not shown as healthy within ${healthyWithinMs / 1000} s: ${trouble}`);
+  if (trouble)
+    say(
+      `the sample was not shown as healthy and with traffic within ${healthyWithinMs / 1000} s: ${trouble}`,
+    );
   return trouble === undefined;
 }

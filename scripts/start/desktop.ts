@@ -16,8 +16,11 @@ export function desktopCode(): string | undefined {
   return process.platform !== 'linux' || DISPLAY || WAYLAND_DISPLAY ? code : undefined;
 }
 
-/** Opens a window that runs the extension from this clone, without installing it. */
-export async function openDesktop(code: string, say: Say): Promise<void> {
+/** Opens a window that runs the extension from this clone, without installing it. @param opener see opener.ts */
+export async function openDesktop(code: string, opener: string | undefined, say: Say): Promise<void> {
   say('opening a development window of VS Code');
-  await run(code, ['--new-window', `--extensionDevelopmentPath=${projectDir}`], { timeoutMs: 60_000 });
+  const extensions = [projectDir, ...(opener ? [opener] : [])].map(
+    (path) => `--extensionDevelopmentPath=${path}`,
+  );
+  await run(code, ['--new-window', ...extensions], { timeoutMs: 60_000 });
 }

@@ -13,6 +13,7 @@ import type { Say } from '../../test/lab/say';
 
 /** The sample topology, as described by `npm start`. */
 export interface Sample {
+  readonly id: string;
   readonly image: string;
   readonly nodes: readonly SampleNode[];
 }
@@ -65,8 +66,11 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
       await createTopology(monitor, spec, {}, quietly);
       await monitor.refresh();
     }
-    const { spec, nodes = [] } = sampleIn(monitor) ?? {};
+    const sample = sampleIn(monitor);
+    if (!sample) throw new Error(`the topology "${NAME}" was removed right after it was created`);
+    const { id, spec, nodes } = sample;
     return {
+      id,
       image: spec?.image ?? image,
       nodes: nodes.map((node) => ({
         name: node.name,

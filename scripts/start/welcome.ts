@@ -34,8 +34,9 @@ export function describeSample({ image, nodes }: Sample): string {
 function steps(sample: Sample | undefined): string {
   const master = sample?.nodes.find(({ role }) => role === 'master')?.name;
   const all = [
-    'Click the Redis Topologies icon on the left edge of the window.',
-    ...(sample ? ['Right-click "sample" and select Open Dashboard.'] : ['Click Create Topology….']),
+    ...(sample
+      ? ['The dashboard of "sample" opens by itself, with sample traffic.']
+      : ['Click the Redis Topologies icon on the left edge of the window.', 'Click Create Topology….']),
     ...(master
       ? [`Right-click "${master}", the master, and select Kill Node. Watch a replica take over.`]
       : []),

@@ -72,7 +72,7 @@ describe('a fresh clone', () => {
       started.output(),
     ).toHaveLength(6);
     expect(readFileSync(calls, 'utf8').trim()).toBe(
-      `"--new-window" "--extensionDevelopmentPath=${windowsPath(clone)}"`,
+      `"--new-window" "--extensionDevelopmentPath=${windowsPath(clone)}" "--extensionDevelopmentPath=${windowsPath(join(clone, '.lab', 'opener'))}"`,
     );
   });
 });

@@ -4,6 +4,7 @@ import { welcome } from '../../../scripts/start/welcome';
 
 const roles = ['replica', 'master', 'replica', 'sentinel', 'sentinel', 'sentinel'];
 const sample: Sample = {
+  id: 'sample-id',
   image: 'redis:8',
   nodes: roles.map((role, i) => ({
     name: `node-${i}`,

@@ -1,0 +1,45 @@
+import { expect } from 'vitest';
+import { Dashboard } from './dashboard';
+import { journey } from './journey';
+import { seeRow } from './tree';
+
+journey('start sample traffic on an empty dashboard, change it, and remove it', 'traffic', async (me) => {
+  const { workbench, ground } = me;
+  const { name, nodes } = await ground.make('cluster');
+  await seeRow(workbench, name, /healthy/);
+  const dashboard = await Dashboard.open(workbench, name);
+  const button = (label: string) => dashboard.frame.getByRole('button', { name: label, exact: true });
+  const figures = (says: RegExp) => dashboard.frame.locator('.deck .cells', { hasText: says }).waitFor();
+  const unused = /Commands\s*0\/s.*Keys\s*0.*Clients\s*0/;
+  await figures(unused);
+  await me.picture('1-empty');
+
+  await button('Start Sample Traffic').click();
+  await figures(/Commands\s*[12]\d\d\/s.*Keys\s*1,000/);
+  await button('Sample: 200/s').click();
+  await workbench.quickInput.choose('Another rate…');
+  await workbench.page.locator('.quick-input-message', { hasText: 'Commands per second' }).waitFor();
+  await workbench.quickInput.fill('lots');
+  await workbench.quickInput.message().getByText('a whole number from 1 to 10000').waitFor();
+  await workbench.quickInput.answer('600');
+  await workbench.quickInput.choose('Hot key');
+  await button('Sample: 600/s, hot key').waitFor();
+  await figures(/Commands\s*[56]\d\d\/s/);
+  await me.picture('2-hot-key');
+  await workbench.page.setViewportSize({ width: 800, height: 900 });
+  await expect.poll(() => dashboard.frame.evaluate('innerWidth')).toBeLessThan(600);
+  await me.picture('3-narrow');
+
+  await button('Stop and Remove').click();
+  await figures(unused);
+  await button('Start Sample Traffic').waitFor();
+  const keys = () => Promise.all(nodes.map((node) => ground.run(node, 'DBSIZE')));
+  const none = nodes.map(() => 0);
+  expect(await keys()).toEqual(none);
+
+  // The sample also ends with the window.
+  await button('Start Sample Traffic').click();
+  await figures(/Commands\s*[12]\d\d\/s.*Keys\s*1,000/);
+  await workbench.runCommand('Developer: Reload Window');
+  await expect.poll(keys, { timeout: 30_000 }).toEqual(none);
+});

@@ -8,13 +8,19 @@ import type { Values } from './settings';
 const namesOf = (nodes: readonly { readonly name: string }[]): string =>
   nodes.map(({ name }) => name).join(', ');
 
+/** Servers report sizes in bytes. */
+function readable(value: string): string {
+  const mb = Number(value) / 2 ** 20;
+  return mb > 0 && Number.isInteger(mb) ? `${mb}mb` : value || '""';
+}
+
 const listed = (values: Values): string =>
-  [...values].map(([name, value]) => `${name} ${value || '""'}`).join('; ');
+  [...values].map(([name, value]) => `${name} ${readable(value)}`).join('; ');
 
 /** What a plan does, line by line. */
 export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
   if (steps.length === 0 && differences.length > 0)
-    return [text('The servers have these values already. They are saved with the topology.')];
+    return [text('The servers need no change. The values are saved with the topology.')];
   const rolesChange = steps.some(({ kind }) => kind === 'restart');
   const describe = (step: ApplyStep | SizeStep): Text | Text[] => {
     switch (step.kind) {

@@ -37,17 +37,23 @@ export async function trySettings(
   const conf = [
     (await serverStartOf(engine, image, signal)).moduleConf,
     ...dataAuthLines(spec, await monitor.credentials.secretsOf(topology.id), server),
+    // A cluster node overrides some values, such as that of `databases`.
+    ...(spec.shape === 'cluster' ? ['cluster-enabled yes'] : []),
     ...lines,
   ].join('\n');
   const trial = { topology, node, image, config: { conf, nodesConf: undefined } };
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
     const settings: WantedSetting[] = [];
     for (const name of directives) settings.push(await examine(connection, name, linesOf(name, lines)));
-    return settings;
+    return settings.filter((setting) => !isObsolete(setting));
   }).catch((error: unknown) => {
     throw explained(text('The change could not be tried, so no node was changed'), error);
   });
 }
+
+/** Servers accept some old directives without effect. They do not report them, and CONFIG REWRITE comments them out. */
+const isObsolete = ({ name, lines, value }: WantedSetting): boolean =>
+  value === undefined && lines.length > 0 && name !== 'rename-command' && !OVERRIDDEN.includes(name);
 
 async function examine(
   connection: NodeConnection,

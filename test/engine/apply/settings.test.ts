@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readDifferences } from '../../../src/app/proposals/apply';
 import { CannotChangeInPlace } from '../../../src/domain/apply/apply-plan';
 import { LossRefused } from '../../../src/domain/loss';
+import { render } from '../../../src/domain/text';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { CORE } from '../core';
@@ -119,3 +120,12 @@ test('lines that need a restart are added and removed, and reach nodes that are 
   for (const node of bed.dataNodes) await bed.run(node, 'LOLWUT');
   await expectKept();
 }, 240_000);
+
+test('lines that a server overrides or ignores cause no restart', async () => {
+  await bed.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
+  const request = only({ extraConfig: ['databases 4', 'lua-replicate-commands yes'] });
+  expect((await bed.propose(request)).lines.map((line) => render(line))).toEqual([
+    expect.stringContaining('need no change'),
+  ]);
+  await bed.apply(request);
+}, 120_000);

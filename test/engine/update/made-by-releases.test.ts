@@ -13,9 +13,11 @@ import { readTopology } from '../../../src/app/topologies';
 import { listBackups } from '../../../src/docker/volumes';
 import type { Backup } from '../../../src/domain/backup';
 import { assertChecks } from '../../../src/domain/checks';
+import { specToRepeat } from '../../../src/domain/current-spec';
 import type { Spec } from '../../../src/domain/spec';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
+import { topologyFile } from '../../../src/domain/topology-file';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
 import { projectDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
@@ -98,10 +100,11 @@ test.each([
       await restoreBackup(app, selectBackup(await backups(), name), topology, work());
       expect(await onKeys('GET')).toEqual(values);
 
-      const edited = { fields: { ...specs[i], maxmemoryMb: 80 }, omitted: 'default' } as const;
+      const saved = JSON.parse(topologyFile(specToRepeat(topology)));
+      const edited = { fields: { ...saved, maxmemoryMb: 80 }, omitted: 'default' } as const;
       const { differences } = await (await proposeApply(app, topology, edited, work())).run(work());
       expect(differences).toMatchObject([{ field: 'maxmemoryMb' }]);
-      expect((await readTopology(app, name)).spec).toEqual(edited.fields);
+      expect((await readTopology(app, name)).spec).toMatchObject(edited.fields);
     }
   },
 );

@@ -116,6 +116,6 @@ test('bundles stay within their sizes', () => {
   expect([...atActivation]).not.toContain('ioredis.js');
   expect(sum(atActivation)).toBeLessThan(500_000);
   const nodeSide = readdirSync(join(root, 'dist')).filter((f) => f.endsWith('.js') && f !== 'page.js');
-  expect(sum(nodeSide)).toBeLessThan(2_050_000);
+  expect(sum(nodeSide)).toBeLessThan(2_250_000);
   expect(size('page.js')).toBeLessThan(300_000);
 });

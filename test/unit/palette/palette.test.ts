@@ -53,10 +53,10 @@ function keep(...topologies: TopologySnapshot[]): void {
   store.setTopologies(topologies);
 }
 
-const ALWAYS = ['createTopology', 'chooseContext', 'showAnotherEngine', 'showLog'];
+const ALWAYS = ['createTopology', 'chooseContext', 'showAnotherEngine', 'showLog', 'startExercise'];
 
 test('before anything is known the palette offers to create, to look, and to choose an engine', () => {
-  expect(offered()).toEqual([...ALWAYS.slice(0, 3), 'openDashboard', 'showLog']);
+  expect(offered()).toEqual([...ALWAYS.slice(0, 3), 'openDashboard', 'showLog', 'startExercise']);
 });
 
 test('on an empty engine it offers nothing that needs a topology', () => {

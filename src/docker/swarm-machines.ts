@@ -45,15 +45,17 @@ export class Machine {
   ) {}
 
   async ask(call: Call, withinMs?: number): Promise<unknown> {
+    const { trouble } = this;
     try {
       // Otherwise every request to a machine that is switched off would take until its time limit.
-      if (this.trouble) await within(RETURNS_WITHIN_MS, call.abortSignal, () => this.#return());
+      if (trouble) await within(RETURNS_WITHIN_MS, call.abortSignal, () => this.#return());
       const answer = await (withinMs === undefined
         ? this.#dial(call)
         : within(withinMs, call.abortSignal, (abortSignal) =>
             this.#unlessSilent(this.#dial({ ...call, abortSignal })),
           ));
-      this.trouble = undefined;
+      // A doubt that arose meanwhile stays: this answer may be the last that the machine sent.
+      if (trouble) this.trouble = undefined;
       return answer;
     } catch (error) {
       const reason = await this.engine.connections.reasonFor(error);

@@ -117,7 +117,7 @@ export class Polling {
 
 /**
  * The time between two rounds, ms. An answer costs 1.2 to 1.8 ms of processor time, depending on the machine, so above
- * 50 nodes the interval grows with their number; the goal is a tenth of a core. It stops growing at 100 nodes, because
+ * 50 nodes the interval grows with their number, to stay within a tenth of a core. It stops growing at 100 nodes, because
  * the charts need a sample every two seconds.
  */
 export const roundMs = (intervalMs: number, nodes: number): number =>

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listAllContainers } from '../../../src/docker/containers';
 import type { Engine } from '../../../src/docker/engine';
+import { GET, Machine } from '../../../src/docker/swarm-machines';
 import { removeByLabel } from '../../../src/operations/remove-topology';
 import { reachedAt } from '../../../src/operations/tls/authority';
 import { FakeSwarm } from './fake-swarm';
@@ -67,6 +68,19 @@ test('if the chosen machine is away, a manager that lists it leads to its Swarm'
   await expect(ping(swarm.connect('elsewhere', 'two', 'one'))).rejects.toMatchObject({ code: 'ENOENT' });
   // Workers do not know the other machines.
   await expect(ping(swarm.connect('three', 'two'))).rejects.toMatchObject({ code: 'ENOENT' });
+});
+
+test('an answer to an earlier question does not dispel a doubt', async () => {
+  const machine = new Machine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
+  await ping(machine.engine);
+  const call = { ...GET, path: '/version' };
+  const askedBefore = machine.ask(call);
+  const doubt = new Error('nothing on two responds');
+  machine.trouble = doubt;
+  await askedBefore;
+  expect(machine.trouble).toBe(doubt);
+  await machine.ask(call);
+  expect(machine.trouble).toBeUndefined();
 });
 
 test('a doubted machine is away only if it does not reply, and is back as soon as it does', {

@@ -1,5 +1,6 @@
 import { SAMPLE_PREFIX, type Traffic } from './sample-traffic';
 
+/** The name may include a subcommand, after a space. */
 export type KeyCommand = readonly [name: string, key: string, ...args: string[]];
 
 /** With the sender's key, these make a round number. */

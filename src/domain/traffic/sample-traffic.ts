@@ -22,7 +22,8 @@ export const SAMPLE_PREFIX = 'topology-lab:sample:';
  */
 export const SENDER_KEY = `${SAMPLE_PREFIX}sender`;
 
-/** What a restore writes to {@link SENDER_KEY}. */
+/** What a removal and a restore write to {@link SENDER_KEY}. */
+export const STOPPED = 'stopped';
 export const STOPPED_BY_RESTORE = 'stopped by a restore';
 
 /**

@@ -112,9 +112,9 @@ export class KeyRouter {
     try {
       if (pending >= MAX_PENDING) throw new NoReply(`${node.name} has not replied to earlier commands`);
       const connection = this.to(node);
-      const commands = requests.flatMap(({ command, isAsking }) => [
+      const commands = requests.flatMap(({ command: [name, ...args], isAsking }) => [
         ...(isAsking ? [['ASKING']] : []),
-        command,
+        [...name.split(' '), ...args],
       ]);
       const replies = await connection.batch(commands, ANSWER_MS);
       let next = 0;

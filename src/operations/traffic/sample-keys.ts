@@ -3,7 +3,7 @@ import { formatBytes } from '../../domain/format';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { type KeyCommand, sampleData } from '../../domain/traffic/sample-data';
-import { SAMPLE_CLIENT, SENDER_KEY } from '../../domain/traffic/sample-traffic';
+import { SAMPLE_CLIENT, SENDER_KEY, STOPPED } from '../../domain/traffic/sample-traffic';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { Reply } from '../../redis/reply';
@@ -47,13 +47,15 @@ async function sendAll(router: KeyRouter, commands: readonly KeyCommand[]): Prom
 
 const dataKeys = (): string[] => sampleData().map(([, key]) => key);
 
-/** Runs a command on each key. @returns the number of keys for which it replied 1 */
-async function countKeys(
-  router: KeyRouter,
-  name: 'DEL' | 'EXISTS',
-  keys: readonly string[],
-): Promise<number> {
-  const commands = keys.map((key): KeyCommand => [name, key]);
+/** Whether each key exists. EXISTS would put a spike into the chart, and add to the server's cache misses. */
+async function exist(router: KeyRouter, keys: readonly string[]): Promise<boolean[]> {
+  const commands = keys.map((key): KeyCommand => ['MEMORY USAGE', key]);
+  return (await sendAll(router, commands)).map((bytes) => bytes !== null);
+}
+
+/** @returns how many of the keys existed */
+async function deleteKeys(router: KeyRouter, keys: readonly string[]): Promise<number> {
+  const commands = keys.map((key): KeyCommand => ['DEL', key]);
   return (await sendAll(router, commands)).filter((reply) => reply === 1).length;
 }
 
@@ -67,11 +69,12 @@ export async function writeSampleData(router: KeyRouter, sender: string, signal:
       if (lack) throw new Failure(lack, { next: text('Raise the memory limit.') });
     }
     // Fails before anything is written if a shard is down.
-    await countKeys(router, 'EXISTS', dataKeys());
+    const present = await exist(router, dataKeys());
+    const missing = sampleData().filter((_, i) => !present[i]);
     throwIfCancelled(signal);
     await sendAll(router, [['SET', SENDER_KEY, sender]]);
     next = text('Some sample keys were written. Try again, or remove the sample data.');
-    await sendAll(router, sampleData());
+    await sendAll(router, missing);
   } catch (error) {
     throw failure(text('Sample traffic could not be started'), error, next);
   }
@@ -93,9 +96,11 @@ export async function deleteSampleData(
     await monitor.askAll(topologyId);
     await refuseDuringRestore(router);
     if (sender !== undefined && (await sendAll(router, [['GET', SENDER_KEY]]))[0] !== sender) return 0;
+    // Stops the sender even if another shard fails below. A full server refuses this, but still deletes the key.
+    await router.send([['SET', SENDER_KEY, STOPPED, 'XX']]);
     const keys = dataKeys();
-    const deleted = (await countKeys(router, 'DEL', keys)) + (await countKeys(router, 'DEL', [SENDER_KEY]));
-    const left = await countKeys(router, 'EXISTS', [...keys, SENDER_KEY]);
+    const deleted = (await deleteKeys(router, keys)) + (await deleteKeys(router, [SENDER_KEY]));
+    const left = (await exist(router, [...keys, SENDER_KEY])).filter(Boolean).length;
     if (left === 0) return deleted;
     throw new Failure(text('Sample keys that still exist after they were deleted: {0}', left), {
       next: text('Sample traffic may just have been started elsewhere. Try again.'),

@@ -3,7 +3,7 @@ import { errorMessage } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import type { Text } from '../../domain/text';
 import { nextCommand } from '../../domain/traffic/sample-data';
-import { SENDER_KEY, STOPPED_BY_RESTORE, type Traffic } from '../../domain/traffic/sample-traffic';
+import { SENDER_KEY, STOPPED, STOPPED_BY_RESTORE, type Traffic } from '../../domain/traffic/sample-traffic';
 import { type KeyRouter, nodeError } from './key-router';
 import { lackOfRoom } from './sample-keys';
 
@@ -88,6 +88,7 @@ async function checkSender(router: KeyRouter, sender: string): Promise<Ending | 
   if (isStopped(topology)) return { reason: 'topologyStopped' };
   const [current] = await router.send([['GET', SENDER_KEY]]);
   if (current === sender || current instanceof Error) return undefined;
+  if (current === STOPPED) return { reason: 'stopped' };
   if (current === null) return { reason: 'keysRemoved' };
   return { reason: current === STOPPED_BY_RESTORE ? 'restore' : 'replaced' };
 }

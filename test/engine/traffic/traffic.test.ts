@@ -10,7 +10,7 @@ import type { NodeSnapshot, ServerFacts } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { masterOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { HOT_KEY } from '../../../src/domain/traffic/sample-data';
-import { DEFAULT_TRAFFIC, SAMPLE_PREFIX } from '../../../src/domain/traffic/sample-traffic';
+import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../src/domain/traffic/sample-traffic';
 import { createBackup, discardBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { ownConnection } from '../../../src/operations/node-handle';
@@ -280,11 +280,14 @@ describe('cluster', () => {
     expect(await imported()).toEqual([]);
   });
 
-  test('a removal that a master refuses is a failure, and can be repeated', async () => {
-    await begin();
-    await bed.run(hotMaster(), 'CONFIG', 'SET', 'min-replicas-to-write', '9');
+  test('a removal that a master refuses still stops the traffic, and can be repeated', async () => {
+    const sender = await startElsewhere();
+    const senderShard = slotOwners(topology()).owner[keySlot(SENDER_KEY)];
+    const refusing = node(topology(), (one) => isMaster(one) && one.id !== senderShard);
+    await bed.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '9');
     await expect(removeTraffic(app, topology())).rejects.toThrow(/could not be removed: NOREPLICAS/);
-    await bed.run(hotMaster(), 'CONFIG', 'SET', 'min-replicas-to-write', '0');
+    expect(await resultOf(sender)).toMatchObject({ reason: 'stopped' });
+    await bed.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '0');
     await removeTraffic(app, topology());
     expect(await keys()).toEqual([]);
   });

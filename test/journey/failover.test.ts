@@ -45,6 +45,8 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await ground.run(find(master), 'SET', 'journey', 'meanwhile');
 
   await workbench.chooseFromMenu(rowOf(workbench, old.name), 'Start Node');
+  // Well before the menu below: VS Code polls to learn that a page has the focus.
+  await dashboard.drawn(old.name).click();
   await seeRow(workbench, old.name, `healthy, replica of ${master}`);
   await seeRow(workbench, name, /healthy, .*2 of 2 replicas in sync; 3 of 3 sentinels agree/);
   await dashboard.drawn(old.name, `replica of ${master}`).waitFor();
@@ -54,9 +56,9 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
 
   // A menu that is closed returns the keyboard to its node.
   const { keyboard } = workbench.page;
-  await dashboard.drawn(old.name).click();
   for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
   await workbench.page.getByRole('menuitem', { name: 'Inspect Node' }).waitFor();
+  await dashboard.frame.locator('body.vscode-context-menu-visible').waitFor();
   await keyboard.press('Escape');
   await expect
     .poll(() =>

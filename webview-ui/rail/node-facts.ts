@@ -107,7 +107,7 @@ function replication(node: NodeSnapshot, { replication: r }: Data, scene: Scene)
   const seen = seenByMaster(node, snapshot);
   const heard = r.lastIoSeconds === undefined ? undefined : t('last heard {0} s ago', r.lastIoSeconds);
   return [
-    { what: t('Link'), value: r.link === 'up' ? t('up') : t('down'), detail: heard },
+    { what: t('Link'), value: r.link === 'up' ? t('up') : t('down'), detail: heard && `(${heard})` },
     resumes(node, scene),
     offset,
     lag === undefined || !seen
@@ -134,7 +134,7 @@ function resumes(node: NodeSnapshot, scene: Scene): Fact {
 }
 
 function load({ server: s }: Data): Fact[] {
-  const limit = s.maxMemory > 0 ? t('out of {0}', formatBytes(s.maxMemory)) : t('no limit');
+  const limit = s.maxMemory > 0 ? t('out of {0}', formatBytes(s.maxMemory)) : `(${t('no limit')})`;
   return [
     { what: t('Memory'), value: formatBytes(s.usedMemory), detail: limit },
     { what: t('Keys'), value: number(s.keys) },

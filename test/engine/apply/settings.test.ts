@@ -22,25 +22,23 @@ async function crashAndStart(): Promise<void> {
   await waitReady(bed.monitor, bed.id, 30_000, work());
 }
 
-test(
-  'an edited file changes size and settings, for good and in every window',
-  CORE,
-  async () => {
-    await bed.begin('replication', 'redis:7.0', { replicas: 0, extraConfig: ['timeout 300'] });
-    const other = new Bed();
-    onTestFinished(() => other.dispose());
-    await other.monitor.relist();
-    const extraConfig = ['notify-keyspace-events KEA', 'loglevel warning'];
-    await bed.apply(file({ shape: 'replication', replicas: 1, maxmemoryMb: 64, extraConfig }));
-    await other.see(bed.id, 'the new spec', 20_000, ({ spec }) => spec?.maxmemoryMb === 64);
-    expect(other.get(bed.id).spec).toMatchObject({ image: 'redis:7.0', replicas: 1, extraConfig });
-    await crashAndStart();
-    expect(await bed.setting('maxmemory')).toEqual([mb(64), mb(64)]);
-    expect(await bed.setting('timeout')).toEqual(['0', '0']);
-    expect(await bed.setting('loglevel')).toEqual(['warning', 'warning']);
-  },
-  120_000,
-);
+test('an edited file changes size and settings, for good and in every window', {
+  ...CORE,
+  timeout: 120_000,
+}, async () => {
+  await bed.begin('replication', 'redis:7.0', { replicas: 0, extraConfig: ['timeout 300'] });
+  const other = new Bed();
+  onTestFinished(() => other.dispose());
+  await other.monitor.relist();
+  const extraConfig = ['notify-keyspace-events KEA', 'loglevel warning'];
+  await bed.apply(file({ shape: 'replication', replicas: 1, maxmemoryMb: 64, extraConfig }));
+  await other.see(bed.id, 'the new spec', 20_000, ({ spec }) => spec?.maxmemoryMb === 64);
+  expect(other.get(bed.id).spec).toMatchObject({ image: 'redis:7.0', replicas: 1, extraConfig });
+  await crashAndStart();
+  expect(await bed.setting('maxmemory')).toEqual([mb(64), mb(64)]);
+  expect(await bed.setting('timeout')).toEqual(['0', '0']);
+  expect(await bed.setting('loglevel')).toEqual(['warning', 'warning']);
+});
 
 test('what is invalid, impossible or rejected by one node leaves all as they were', async () => {
   await bed.begin('replication', 'valkey/valkey:9.1', { replicas: 1 });

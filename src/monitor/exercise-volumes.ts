@@ -4,9 +4,9 @@ import { LABEL, writeTopologyLabels } from '../docker/labels';
 import { createVolume, listTopologyVolumes } from '../docker/volumes';
 import { STEPS } from '../domain/exercise/progress';
 import { errorMessage } from '../domain/failure';
+import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
 import type { Shape } from '../domain/spec';
-import type { EngineMonitor } from './engine-monitor';
 import type { ExerciseRecord, Store } from './store';
 
 /**
@@ -54,7 +54,7 @@ export class ExerciseVolumes {
   #writing: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
-  constructor(monitor: EngineMonitor) {
+  constructor(monitor: { readonly store: Store; readonly log: Log; connect(): Promise<Engine> }) {
     this.dispose = monitor.store.onStepDone((id) => {
       this.#writing = this.#writing
         .then(async () => {

@@ -4,6 +4,7 @@ import type { PageSnapshot } from '../../src/protocol';
 import { loadAxe, violations } from './axe';
 import { pages } from './open-page';
 import { cluster } from './snapshots/cluster';
+import { masterAnswer } from './snapshots/nodes';
 import { sentinel, sentinelNode, view } from './snapshots/sentinel';
 
 const { open } = pages();
@@ -41,6 +42,20 @@ test('a master name from a server stays text, and one word of its command', asyn
   await show({ ...whole, nodes, exercise: { shape: 'sentinel', done: 1 } });
   await page.getByRole('button', { name: 'Show Commands' }).click();
   expect(await page.locator('.typed code').first().textContent()).toBe('SENTINEL REMOVE "<b>my master"');
+  await close();
+});
+
+test('nodes that are yet to be connected have no broken link between them', async () => {
+  const { page, show, close } = await open();
+  const whole = sentinel();
+  const masters = whole.nodes.slice(0, 3).map((node) => ({ ...node, answer: masterAnswer(0, []) }));
+  await show({
+    ...whole,
+    nodes: [...masters, sentinelNode(0, [])],
+    exercise: { shape: 'sentinel', done: 0 },
+  });
+  await page.locator('.exercise').waitFor();
+  expect(await page.locator('.flow:visible').count()).toBe(0);
   await close();
 });
 

@@ -1,5 +1,6 @@
 import { directiveOf, explainDirective } from '../../domain/explain/directives';
 import { maskCommand } from '../../domain/mask';
+import { configWords } from '../../domain/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { changedSince, linesThatSay } from './config-section';
@@ -57,7 +58,8 @@ function byDirective(lines: readonly string[]): Map<string, string> {
   const found = new Map<string, string>();
   for (const line of lines) {
     const directive = directiveOf(line);
-    found.set(directive, `${found.get(directive) ?? ''}${line}\n`);
+    // Compared by words, because a server that rewrites its file adds quotes.
+    found.set(directive, `${found.get(directive) ?? ''}${JSON.stringify(configWords(line))}`);
   }
   return found;
 }
@@ -72,7 +74,8 @@ function commandLine({ container }: ReadNode): SectionPart[] {
 function fileParts({ file }: ReadNode, shared: readonly string[]): SectionPart[] {
   if (!file) return [note(text('The server was started without a configuration file.'))];
   if (file.content === undefined) return [note(text('{0} could not be read.', file.path))];
-  const own = linesThatSay(file.content).filter((line) => !shared.includes(line));
+  const shown = new Set(shared.map(directiveOf));
+  const own = linesThatSay(file.content).filter((line) => !shown.has(directiveOf(line)));
   if (own.length === 0) return [note(text('{0} sets nothing else.', file.path))];
   return [note(text('Set by {0}:', file.path)), explained(own)];
 }

@@ -127,7 +127,7 @@ function impactRows({ master, waits, acknowledged, lost }: ClientImpact): Cell[]
 const toldRows = ({ master, refusals }: ClientImpact): Cell[][] =>
   refusals.map(({ words, times }) => [master, formatCount(times), words]);
 
-export const after = (ms: number): string => `+${(Math.max(0, ms) / 1000).toFixed(2)} s`;
+export const after = (ms: number): Text => text('{0} s', `+${(Math.max(0, ms) / 1000).toFixed(2)}`);
 
 /** Reports a topology's verification: every check with its evidence, as the servers worded it. */
 export function verifyDocument(

@@ -127,10 +127,13 @@ const checkParts = (check: Check): SectionPart[] => [
 ];
 
 function failoverSection(activity: readonly TimelineEntry[]): Section {
+  // A drill lists the steps of the failover that it caused.
+  const isInDrill = (at: number): boolean =>
+    activity.some(({ drill }) => drill && at >= drill.at && at <= drill.at + drill.lastedMs);
   const parts = activity
-    .filter(({ kind, drill }) => kind === 'failover' || drill)
+    .filter(({ at, kind, drill }) => drill || (kind === 'failover' && !isInDrill(at)))
     .flatMap(({ at, what, steps = [], drill }): SectionPart[] => [
-      { kind: 'heading', title: text('{0}', stamp(at)) },
+      { kind: 'heading', title: text('{0}', stamp(drill?.at ?? at)) },
       note(what),
       {
         kind: 'grid',

@@ -83,7 +83,7 @@ export class TopologyView implements Disposable {
    */
   #describe(): void {
     const { all, several, main } = this.sessions;
-    const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local socket'));
+    const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local'));
     const title = several ? t('{0} engines', all.length) : name;
     if (title !== '' && this.#view.title !== title) this.#view.title = title;
   }

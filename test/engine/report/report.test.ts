@@ -58,7 +58,7 @@ test(
       new RegExp(`${heir.name}> SET (\\S+) (\\S+) EX 60\\s+OK\\s+${old.name}> GET \\1\\s+\\2`),
     );
     expect(sectionOf(report, 'Failovers')).toContain(`${heir.name} is now master`);
-    expect(sectionOf(report, 'Failovers').match(/^\| `\+[\d.]+ s`/gm)?.length).toBeGreaterThan(2);
+    expect(sectionOf(report, 'Failovers').match(/^\| \+[\d.]+ s /gm)?.length).toBeGreaterThan(2);
     expect(sectionOf(report, 'Latest events')).toContain('+switch-master');
   },
 );

@@ -76,7 +76,8 @@ export function unsettled(topology: TopologySnapshot, pending: ReadonlySet<strin
   const excused = shards.flatMap(({ master, replicas }) =>
     master && !pending.has(master.id) ? replicas.filter(({ id }) => pending.has(id)) : [],
   );
-  for (const node of topology.nodes) {
+  // A node that does not respond comes first: it is the cause of what the others report.
+  for (const node of [...topology.nodes.filter((one) => !observedRole(one)), ...topology.nodes]) {
     const { name, answer, container } = node;
     if (answer.kind === 'unreachable') return `${name}: ${answer.cause}`;
     if (!observedRole(node)) return `${name}: ${container.status}`;

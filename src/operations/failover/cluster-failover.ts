@@ -11,6 +11,7 @@ import { ServerError } from '../../redis/reply';
 import { type FailoverNode, readClusterView, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { NotYet, rest, waitUntil } from '../wait';
+import { provePingsAnswered } from './answered-pings';
 import { waitUntilNear } from './catch-up';
 import { type FailoverContext, SETTLE_MS, type StepLog } from './switch-roles';
 
@@ -26,12 +27,15 @@ const EQUAL_WITHIN_MS = 50;
  * @throws Failure, Cancelled
  */
 export async function failOverCluster(
-  { master, to, others, steps, isWritable }: FailoverContext,
+  { master, to, others, steps, log, isWritable }: FailoverContext,
   everyone: readonly FailoverNode[],
   signal: AbortSignal,
 ): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
   await untilElectable(to, steps, signal);
   await untilBusConnected(to, master, signal);
+  // A broken link to a bystander must not prevent a failover.
+  const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
+  for (const line of evidence) log.warn(line);
   await waitUntilNear(master, to, EQUAL_WITHIN_MS, signal);
   throwIfCancelled(signal);
   const heldMs = await clusterFailover(to, master, ['CLUSTER', 'FAILOVER'], SERVER_MS, steps);

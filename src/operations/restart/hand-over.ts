@@ -11,10 +11,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { isAt, masterOf, observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { provePingsAnswered } from '../failover/answered-pings';
 import { runFailover } from '../failover/run-failover';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
 import { makeMaster, redirect, StepLog, saveConfigurations } from '../failover/switch-roles';
-import { connectNodes } from '../node-handle';
+import { connectNodes, nodeHandles } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { serverFile } from './node-config';
 import { currentTopology, SETTLED_MS } from './settled-topology';
@@ -51,6 +52,11 @@ export async function handOver(
 ): Promise<readonly Text[]> {
   const engine = await monitor.connect();
   const plan = planFailover(topology, to.id);
+  if (topology.shape === 'cluster') {
+    const nodes = await nodeHandles(monitor, topology);
+    const pair = nodes.filter(({ name }) => name === master.name || name === to.name);
+    assertChecks([await provePingsAnswered(pair, nodes, SETTLED_MS, operation.signal)]);
+  }
   await mark(engine, master, to.name);
   try {
     const outcome = await runFailover(

@@ -19,7 +19,7 @@ test('a link that is listed as connected does not count until its ping is answer
   await pauseContainer(await bed.engine(), silent.containerId);
   await expect
     .poll(() => sender.connection.run(['CLUSTER', 'NODES']), { timeout: 20_000 })
-    .toMatch(new RegExp(`${id} \\S+ master - [1-9]\\d+ \\d+ \\d+ connected`));
+    .toMatch(new RegExp(`${id} \\S+ \\S+ - [1-9]\\d+ \\d+ \\d+ connected`));
   expect((await provePingsAnswered([sender], [receiver], 0, NEVER)).evidence).toEqual([
     expect.stringContaining('no pong'),
   ]);

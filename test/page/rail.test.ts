@@ -191,7 +191,8 @@ test('a node offers what its state allows, and its facts', async () => {
   await node(o, 'cache-6381').click();
   expect(await facts(o)).toMatchObject({
     Role: 'replica of cache-6379',
-    Offset: '4,811,109', Lag: '1.2 KB (acknowledged 1 s ago)',
+    Offset: '4,811,109',
+    Lag: '1.2 KB (acknowledged 1 s ago)',
   });
   expect(await rail(o).locator('canvas').getAttribute('aria-label')).toContain('cache-6381 lagged behind');
   await o.show(withNode(snapshot, 'cache-6381', stopped));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Opened, pages } from './open-page';
-import { calls, button } from './parts';
+import { button, calls } from './parts';
 import { cluster, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
 
 const { open } = pages();
@@ -11,7 +11,8 @@ test('a hole is seen on the ribbon, and no band leads from it', async () => {
   await o.show(cluster());
   const pixel = () =>
     section(o)
-      .locator('canvas').last()
+      .locator('canvas')
+      .last()
       .evaluate((c) => {
         const canvas = c as HTMLCanvasElement;
         const x = Math.round((5730 / 16384) * canvas.width);

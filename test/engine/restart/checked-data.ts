@@ -79,12 +79,10 @@ export async function keepingData<T>(
   const ports = dataPorts(topology).map((port) => ({ port, ...admin }));
   await writeData(ports, (features) => dataSet(1, features));
   const expected = await readData(ports);
-  const writers = topology.nodes
-    .filter(isMaster)
-    .map((master) => ({
-      shard: master.shard,
-      writer: new Writer(clientFor(topology, app), prefixOn(topology, master)),
-    }));
+  const writers = topology.nodes.filter(isMaster).map((master) => ({
+    shard: master.shard,
+    writer: new Writer(clientFor(topology, app), prefixOn(topology, master)),
+  }));
   let result: T;
   try {
     for (const { writer } of writers) await writer.start();

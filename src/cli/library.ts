@@ -168,8 +168,8 @@ async function applyChanges(
   const before = new Set((await backups()).map(({ id }) => id));
   try {
     const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
-    const { backup, notes, ...result } = plainApplied(await proposal.run(operation), inCommands);
-    return { ...result, notes: notes.filter((note) => backup === undefined || !note.includes(backup)) };
+    const { backup: _, notes, ...result } = plainApplied(await proposal.run(operation), inCommands);
+    return { ...result, notes: notes.filter((note) => !/\b(backup|backed up)\b/.test(note)) };
   } finally {
     const taken = (await backups()).filter(({ id }) => !before.has(id));
     await deleteBackups(app.monitor, taken, operation);

@@ -19,7 +19,7 @@ describe('the API for other extensions', function () {
   });
   after(() => mine.removeAll());
 
-  it('creates, tells, mends, fails over and removes', async () => {
+  it('creates, tells, mends, changes, fails over and removes', async () => {
     const steps: string[] = [];
     let changes = 0;
     const listening = api.onDidChange(() => changes++);
@@ -52,6 +52,9 @@ describe('the API for other extensions', function () {
     await connection.run(['CONFIG', 'SET', 'replica-read-only', 'no']);
     const { resolved, repaired } = await api.repairAll(made.id);
     assert.deepEqual({ resolved, repaired }, { resolved: true, repaired: [finding.what] });
+
+    assert.equal((await api.apply(made.id, { maxmemoryMb: 64 })).changed, true);
+    assert.deepEqual(await connection.run(['CONFIG', 'GET', 'maxmemory']), ['maxmemory', `${64 * 2 ** 20}`]);
 
     const result = await api.failOver(made.id, replica.id);
     assert.equal(result.to, replica.name);

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
@@ -7,6 +7,7 @@ import { exportBackup } from '../../src/operations/backup/export-backup';
 import { Bed, node, work } from '../engine/create/bed';
 import type { Ground } from './ground';
 import { journey } from './journey';
+import { readableTerminal, seeTerminal } from './text';
 import { rowOf, seeRow } from './tree';
 
 /** Has a real server write `dump.rdb` with one key into a folder. */
@@ -35,56 +36,78 @@ async function askAll(ground: Ground, name: string, ...command: string[]): Promi
   return Promise.all(nodes.map(async (one) => String(await ground.run(one, ...command))));
 }
 
-journey('a seeded file is created, edited, compared and applied', 'apply-file', async (me) => {
-  const { workbench, ground, editor, picture } = me;
-  const { page, quickInput } = workbench;
-  const lens = (title: string): Locator =>
-    page.locator('.codelens-decoration a').getByText(title, { exact: true });
-  const name = await ground.claim(ground.name('file'));
-  const folder = editor.server.profile.workspaceDir;
-  await writeSeed(ground, join(folder, 'data'));
-  const { firstPort } = ground.ports();
-  const fields = { shape: 'replication', image: 'redis:8.0', firstPort, seed: 'data/dump.rdb', replicas: 0 };
-  writeFileSync(join(folder, `${name}.redis-topology.json`), JSON.stringify(fields, null, 2));
-  await workbench.runCommand('Go to File...');
-  await quickInput.fill(name);
-  await quickInput.choose(`${name}.redis-topology.json`);
-  await lens('Create').click();
-  await workbench.answerDialog(/It starts with the data in .*dump\.rdb/, 'Create');
-  await lens('Apply').waitFor();
-  expect(await askAll(ground, name, 'GET', 'seeded')).toEqual(['yes']);
+journey(
+  'a seeded file is created, edited, compared and applied',
+  'apply-file',
+  async (me) => {
+    const { workbench, ground, editor, picture } = me;
+    const { page, quickInput } = workbench;
+    const lens = (title: string): Locator =>
+      page.locator('.codelens-decoration a').getByText(title, { exact: true });
+    const name = await ground.claim(ground.name('file'));
+    const folder = editor.server.profile.workspaceDir;
+    await writeSeed(ground, join(folder, 'data'));
+    const { firstPort } = ground.ports();
+    const fields = {
+      shape: 'replication',
+      image: 'redis:8.0',
+      firstPort,
+      seed: 'data/dump.rdb',
+      replicas: 0,
+    };
+    writeFileSync(join(folder, `${name}.redis-topology.json`), JSON.stringify(fields, null, 2));
+    const task = {
+      label: 'redis up',
+      type: 'redisTopology',
+      action: 'up',
+      file: `${name}.redis-topology.json`,
+      problemMatcher: [],
+    };
+    mkdirSync(join(folder, '.vscode'));
+    writeFileSync(join(folder, '.vscode', 'tasks.json'), JSON.stringify({ version: '2.0.0', tasks: [task] }));
+    await workbench.runCommand('Go to File...');
+    await quickInput.fill(name);
+    await quickInput.choose(`${name}.redis-topology.json`);
+    await lens('Create').click();
+    await workbench.answerDialog(/It starts with the data in .*dump\.rdb/, 'Create');
+    await lens('Apply').waitFor();
+    expect(await askAll(ground, name, 'GET', 'seeded')).toEqual(['yes']);
 
-  await page.locator('.view-line', { hasText: '"replicas"' }).click();
-  await page.keyboard.press('End');
-  await page.keyboard.press('Backspace');
-  await page.keyboard.insertText('1, "maxmemoryMb": 64');
-  await page.keyboard.press('Control+S');
-  await workbench.runCommand('Redis Topologies: Create or Start from File');
-  await workbench.notification(/differs from its file .*replicas: 0 → 1/).waitFor();
-  await picture('1-differs');
-  await workbench.clearNotifications();
-  await lens('Apply').click();
-  await workbench.dialog('replicas: 0 → 1').waitFor();
-  await picture('2-plan');
-  await workbench.answerDialog('replicas: 0 → 1', 'Apply');
-  await workbench.notification(`Changed ${name}`).waitFor();
-  await picture('3-applied');
-  const limit = `maxmemory,${64 * 2 ** 20}`;
-  expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
-  await workbench.clearNotifications();
+    await page.locator('.view-line', { hasText: '"replicas"' }).click();
+    await page.keyboard.press('End');
+    await page.keyboard.press('Backspace');
+    await page.keyboard.insertText('1, "maxmemoryMb": 64');
+    await page.keyboard.press('Control+S');
+    await workbench.runCommand('Redis Topologies: Create or Start from File');
+    await workbench.notification(/differs from its file .*replicas: 0 → 1/).waitFor();
+    await picture('1-differs');
+    await lens('Apply').click();
+    await workbench.dialog('replicas: 0 → 1').waitFor();
+    await picture('2-plan');
+    await workbench.answerDialog('replicas: 0 → 1', 'Apply');
+    await workbench.notification(/Changed .*replicas: 0 → 1/).waitFor();
+    await picture('3-applied');
+    const limit = `maxmemory,${64 * 2 ** 20}`;
+    expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
 
-  await askAll(ground, name, 'CONFIG', 'SET', 'maxmemory', '70mb');
-  await lens('Show Differences').click();
-  await page
-    .locator('.view-line', { hasText: /maxmemoryMb:\s70/ })
-    .first()
-    .waitFor();
-  await picture('4-differences');
-  await workbench.clickAction(page.locator('.editor-actions'), 'Apply Topology File…');
-  await workbench.answerDialog('70 → 64', 'Apply');
-  await workbench.notification(`Changed ${name}`).waitFor();
-  expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
-});
+    await askAll(ground, name, 'CONFIG', 'SET', 'maxmemory', '70mb');
+    await workbench.runCommand('Tasks: Run Task');
+    await quickInput.choose('redis up');
+    await seeTerminal(workbench, 'differs from its file');
+    await seeTerminal(workbench, 'Done.');
+    await lens('Show Differences').click();
+    await page
+      .locator('.view-line', { hasText: /maxmemoryMb:\s70/ })
+      .first()
+      .waitFor();
+    await picture('4-differences');
+    await workbench.clickAction(page.locator('.editor-actions'), 'Apply Topology File…');
+    await workbench.answerDialog('70 → 64', 'Apply');
+    await workbench.notification(/Changed .*70 → 64/).waitFor();
+    expect(await askAll(ground, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);
+  },
+  { settings: readableTerminal },
+);
 
 journey('settings and version are changed, and TLS comes with a copy', 'apply-change', async (me) => {
   const { workbench, ground, picture } = me;
@@ -107,8 +130,7 @@ journey('settings and version are changed, and TLS comes with a copy', 'apply-ch
   await picture('1-settings');
   await quickInput.accept();
   await workbench.answerDialog('not set → 48', 'Apply');
-  await workbench.notification(`Changed ${name}`).waitFor();
-  await workbench.clearNotifications();
+  await workbench.notification(/Changed .*not set → 48/).waitFor();
 
   await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Change Version…');
   await quickInput.row('redis:8.0').first().waitFor();
@@ -117,11 +139,11 @@ journey('settings and version are changed, and TLS comes with a copy', 'apply-ch
   await workbench.dialog('redis:7.0 → redis:8.0').waitFor();
   await picture('3-version-plan');
   await workbench.answerDialog('redis:7.0 → redis:8.0', 'Apply');
-  await workbench.notification(`Changed ${name}`).waitFor();
+  await workbench.notification(/Changed .*redis:8\.0/).waitFor();
+  await seeRow(workbench, name, 'healthy');
   await picture('4-upgraded');
   const upgraded = expect.stringMatching(/redis_version:8\.0.*maxmemory_human:48\.00M/s);
   expect(await askAll(ground, name, 'INFO')).toEqual([upgraded, upgraded]);
-  await workbench.clearNotifications();
 
   const copy = await ground.claim(`${name}-2`);
   await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Change Settings…');

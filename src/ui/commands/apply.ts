@@ -87,7 +87,13 @@ export async function reviewAndApply(
     );
   const at = monitor.now();
   const { summary, remarks, programs } = await withProgress(context, t('Changing {0}', name), proposal.run);
-  if (programs.length === 0) return inform(log, paragraph(summary, remarks));
+  // Without a button, VS Code would show only the first line.
+  if (programs.length === 0)
+    return inform(
+      log,
+      paragraph(summary, remarks),
+      offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
+    );
   const cause = text('Changing {0}', name);
   inform(log, paragraph(summary, [...remarks, programsOutcome(programs)]), {
     title: t('Show Report'),
@@ -137,7 +143,9 @@ async function ask(title: string, step: Step<Draft>, spec: Spec): Promise<Spec> 
 
 /** @throws Cancelled if the user declines */
 async function confirm({ title, remarks, lines }: Question, yes: string): Promise<void> {
-  const detail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
+  const detail = [...remarks.map(localize), '', ...lines.map((line) => `• ${localize(line)}`)]
+    .join('\n')
+    .trim();
   if ((await window.showWarningMessage(localize(title), { modal: true, detail }, yes)) !== yes)
     throw new Cancelled();
 }

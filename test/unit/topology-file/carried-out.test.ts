@@ -7,7 +7,7 @@ import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import type { EngineSessions } from '../../../src/monitor/engine-sessions';
 import { type CommandContext, contextOn } from '../../../src/ui/command-context';
 import type { TaskDefinition } from '../../../src/ui/commands/topology-files';
-import { fileOfTask, performTask, upFromFile } from '../../../src/ui/commands/topology-files';
+import { applyFile, fileOfTask, performTask, upFromFile } from '../../../src/ui/commands/topology-files';
 import { registerTasks } from '../../../src/ui/tasks';
 import { TopologyCodeLenses } from '../../../src/ui/topology-files';
 import { master, observed, topology } from '../domain/observed';
@@ -77,6 +77,7 @@ test('in Restricted Mode a topology file does nothing, and what stands above it 
   const context = contextOf(engine('local', [{ name: 'orders' }]));
   const refusal = 'Topology files are not used in Restricted Mode';
   await expect(upFromFile(context, [file])).rejects.toThrow(refusal);
+  await expect(applyFile(context, [file])).rejects.toThrow(refusal);
   for (const action of ['up', 'down', 'wait-ready'] as const)
     await expect(performTask(context, task(action), folder, work)).rejects.toThrow(refusal);
   const document = { uri: file, getText: () => filesElsewhere.get(`${file}`) } as unknown as TextDocument;
@@ -104,6 +105,13 @@ test('the image and the configuration of a file are shown before anything is mad
   write({ extraConfig: ['hz 20', 'enable-module-command yes'] });
   await expect(up()).rejects.toBeInstanceOf(Cancelled);
   expect(asked).toHaveLength(4);
+});
+
+test('a seed beside a file on another machine is not looked for on this one', async () => {
+  write({ seed: 'dump.rdb' });
+  const up = performTask(contextOf(engine('local', [])), task('up'), folder, work);
+  await expect(up).rejects.toThrow('is not on the machine that runs this extension');
+  expect([done, asked]).toEqual([[], []]);
 });
 
 test.each([{}, { keepData: true }])(

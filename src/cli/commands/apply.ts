@@ -142,6 +142,7 @@ async function apply(invocation: Invocation, { topology, request }: Change): Pro
   out.result({ ...plain, programs }, [
     plain.summary,
     ...plain.notes,
+    ...(plain.backup === undefined ? [] : [`The backup from before the change is "${plain.backup}".`]),
     ...(programs.length > 0 ? programLines(programs, topology.shape) : []),
   ]);
 }

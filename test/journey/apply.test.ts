@@ -78,7 +78,9 @@ journey(
     await page.keyboard.press('Backspace');
     await page.keyboard.insertText('1, "maxmemoryMb": 64');
     await page.keyboard.press('Control+S');
-    await workbench.runCommand('Redis Topologies: Create or Start from File');
+    await lens('Stop').click();
+    await seeRow(workbench, name, 'stopped');
+    await lens('Start').click();
     await workbench.notification(/differs from its file .*replicas: 0 → 1/).waitFor();
     await picture('1-differs');
     await lens('Apply').click();

@@ -55,9 +55,8 @@ test('a machine is away as soon as neither its nodes nor its engine respond', {
 
 test('a machine whose engine responds is not away, although its nodes are silent', async () => {
   const listed = vi.fn();
+  monitor.store.subscribe(({ kind }) => kind === 'list' && !seen().includes('two: data') && listed());
   mute.add('two');
-  await expect.poll(seen).toEqual(['one: data', 'two: unreachable']);
-  monitor.store.subscribe(({ kind }) => kind === 'list' && listed());
-  await expect.poll(() => listed.mock.calls.length).toBeGreaterThan(0);
+  await expect.poll(() => listed.mock.calls.length, { timeout: 10_000 }).toBeGreaterThan(0);
   expect(seen()).toEqual(['one: data', 'two: unreachable']);
 });

@@ -80,7 +80,7 @@ journey(
     await page.keyboard.press('Control+S');
     await lens('Stop').click();
     await seeRow(workbench, name, 'stopped');
-    await lens('Start').click();
+    await workbench.runCommand('Redis Topologies: Create or Start from File');
     await workbench.notification(/differs from its file .*replicas: 0 → 1/).waitFor();
     await picture('1-differs');
     await lens('Apply').click();

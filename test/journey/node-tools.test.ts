@@ -25,7 +25,7 @@ journey(
     const sections = [
       'Container',
       'Network',
-      'Replication',
+      'Role and replication',
       'Memory',
       'Persistence',
       'Keyspace',

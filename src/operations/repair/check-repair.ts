@@ -1,6 +1,6 @@
 import { Failure } from '../../domain/failure';
 import { evaluateNow } from '../../domain/findings/evaluate-rules';
-import type { Finding } from '../../domain/findings/rule';
+import { type Finding, mastersIn } from '../../domain/findings/rule';
 import type { OperationContext } from '../../domain/operation-context';
 import { type Recheck, recheck, settlingTime } from '../../domain/repair/remaining';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -9,6 +9,11 @@ import { rest } from '../wait';
 import type { RepairContext } from './repair-context';
 
 const INTERVAL_MS = 1000;
+
+const mastersOf = (topology: TopologySnapshot): string =>
+  mastersIn(topology)
+    .map(({ node }) => node.id)
+    .join();
 
 /**
  * Examines all nodes again after a repair, until nothing is wrong or what is wrong has had time to go away.
@@ -27,6 +32,8 @@ export async function checkRepair(
   const unrelated = evaluateNow(before, start).filter(
     ({ id, causedBy }) => ![id, causedBy].includes(finding.id),
   );
+  let firstMasters: string | undefined;
+  let failoverAt: number | undefined;
   for (;;) {
     await monitor.askAll(before.id);
     // The new answers decide which nodes still belong together.
@@ -35,7 +42,10 @@ export async function checkRepair(
     if (!now) throw new Failure(text('This topology no longer exists.'));
     const result = recheck(before, now.topology, now.findings, [finding]);
     const isDone = isLast ? result.resolved : !result.remaining.some(({ id }) => id === finding.id);
-    if (isDone || monitor.now() - start >= settlingTime(result, unrelated)) return result;
+    // Sentinels that leave TILT mode may still fail over, which then needs its own time to settle.
+    firstMasters ??= mastersOf(now.topology);
+    if (mastersOf(now.topology) !== firstMasters) failoverAt ??= monitor.now();
+    if (isDone || monitor.now() - (failoverAt ?? start) >= settlingTime(result, unrelated)) return result;
     await rest(INTERVAL_MS, signal);
   }
 }

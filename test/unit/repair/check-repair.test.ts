@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import type { Finding } from '../../../src/domain/findings/rule';
+import { NEVER } from '../../../src/domain/operation-context';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import { checkRepair } from '../../../src/operations/repair/check-repair';
+import type { RepairContext } from '../../../src/operations/repair/repair-context';
+import { master, observed, replica, topology } from '../domain/observed';
+
+const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);
+const twoMasters = topology('replication', [observed(0, master()), observed(1, master())]);
+const finding = (rule: string) => ({ id: `${rule}/a`, rule, severity: 'error' }) as Finding;
+
+/** The rules that remain, if each examination ends at the given second with the given result. */
+async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...rules: string[]][]) {
+  let now = 0;
+  const diagnose = async () => {
+    const [seconds, topology, ...rules] = looks.shift() ?? expect.unreachable('examined too often');
+    now = seconds * 1000;
+    return { topology, findings: rules.map(finding) };
+  };
+  const monitor = { now: () => now, askAll: async () => {}, relist: async () => {} };
+  const context = { monitor, diagnostics: { diagnose } } as unknown as RepairContext;
+  const { remaining } = await checkRepair(context, before, finding('unresolved-name'), true, {
+    signal: NEVER,
+    step() {},
+  });
+  return remaining.map(({ rule }) => rule);
+}
+
+test('a failover that begins while a repair is checked gets time to end', async () => {
+  expect(await remainingAfter([1, before, 'tilt'], [41, twoMasters, 'two-masters'], [81, before])).toEqual(
+    [],
+  );
+});
+
+test('further failovers do not prolong the check', async () => {
+  expect(
+    await remainingAfter([1, before, 'tilt'], [41, twoMasters, 'two-masters'], [81, before, 'tilt']),
+  ).toEqual(['tilt']);
+});

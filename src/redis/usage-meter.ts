@@ -1,5 +1,5 @@
 import { CommandRate, programCalls } from '../domain/command-rate';
-import { isInternal, type ListedClient, parseClientList } from '../domain/parse/client-list';
+import { isInternal, isUndecided, parseClientList } from '../domain/parse/client-list';
 import { keySlot } from '../domain/slots/key-slot';
 import type { ClusterView, ServerFacts } from '../domain/snapshot';
 import { SENDER_KEY, type Traffic, trafficOfSender } from '../domain/traffic/sample-traffic';
@@ -36,10 +36,6 @@ const CONNECTIONS = { few: 100, most: 1000 };
 const BACKGROUND_RATE = 20;
 
 const SENDER_SLOT = keySlot(SENDER_KEY);
-
-/** Our own connections and those of sentinels look like this until they have set their name. */
-const isUndecided = ({ name, ageSeconds, command }: ListedClient): boolean =>
-  name === '' && ageSeconds < 3 && /^(?:NULL|ping|auth)$/.test(command);
 
 /** Tells how much programs use one server process, apart from what Topology Lab and other nodes do there. */
 export class UsageMeter {

@@ -72,6 +72,10 @@ export const isInternal = ({ name, kind, command }: ListedClient): boolean =>
   kind === 'replica' ||
   SERVER_LINK.test(command);
 
+/** Our own connections and those of sentinels look like this until they have set their name. */
+export const isUndecided = ({ name, ageSeconds, command }: ListedClient): boolean =>
+  name === '' && ageSeconds < 3 && /^(?:NULL|ping|auth)$/.test(command);
+
 /** The flags are documented at redis.io/commands/client-list. */
 function kindOf(flags: string): ListedClient['kind'] {
   if (flags.includes('O')) return 'monitor';

@@ -1,4 +1,4 @@
-import { type CommandCount, isInternal, type ListedClient } from '../parse/client-list';
+import { type CommandCount, isInternal, isUndecided, type ListedClient } from '../parse/client-list';
 
 /** What tells programs apart. Connections that have all of it in common belong to one program. */
 export type ProgramIdentity = Pick<ListedClient, 'name' | 'library' | 'user' | 'host'>;
@@ -96,7 +96,7 @@ const isIntroducingItself = ({ ageSeconds, command }: ListedClient): boolean =>
 
 /** Whether a connection belongs to a program, not to this extension, a sentinel, or another server. */
 export const isProgram = (client: ListedClient): boolean =>
-  !isInternal(client) && client.kind !== 'monitor' && !isIntroducingItself(client);
+  !isInternal(client) && client.kind !== 'monitor' && !isUndecided(client) && !isIntroducingItself(client);
 
 /** The most periods kept for a program that works in bursts. */
 const MOST_SPANS = 500;

@@ -9,7 +9,7 @@ import {
   programRow,
   programsOutcome,
 } from '../../../src/domain/programs/program-impact';
-import { ProgramLog } from '../../../src/domain/programs/program-log';
+import { isProgram, ProgramLog } from '../../../src/domain/programs/program-log';
 import { render } from '../../../src/domain/text';
 
 const AT = 1_000_000;
@@ -244,4 +244,10 @@ test('a program is not idle just because a new second began before the first loo
         : { clients: [client({ commands: sent(ms), idleSeconds: ms === 0 ? 1 : 0 })], sets: [sent(ms), 0] },
   });
   expect(impactsOf(log)).toMatchObject([{ outcome: 'unaffected' }]);
+});
+
+test('a connection of ours that has only sent its first PING is not a program', () => {
+  const greeting = client({ name: '', library: '', command: 'ping', ageSeconds: 1 });
+  expect(isProgram(greeting)).toBe(false);
+  expect(isProgram({ ...greeting, ageSeconds: 3 })).toBe(true);
 });

@@ -16,7 +16,7 @@ export interface Selection {
 
 const isCore = (tags: readonly string[]): boolean => tags.includes('core') && !tags.includes('all');
 const mentionsCore = (source: string): boolean =>
-  /\bCORE\b|\bonRows\b|@module-tag core/.test(source) && !source.includes('@module-tag slow');
+  /\bCORE\b|\bonRows\b|'core'|@module-tag core/.test(source) && !source.includes('@module-tag slow');
 
 const EVERYTHING: Selection = { expression: '', has: () => true };
 const USUAL: Selection = { expression: '!all', has: (tags) => !tags.includes('all') };
@@ -29,6 +29,7 @@ const CORE: Selection = {
 const ON_DOCKER: Selection = {
   expression: 'docker || (core && !all)',
   has: (tags) => tags.includes('docker') || isCore(tags),
+  mayBeIn: (source) => /CORE|DOCKER|onRows|('|@module-tag )(core|docker)/.test(source),
 };
 const ON_BUILT_IN: Selection = {
   expression: '!docker && (all || !core)',

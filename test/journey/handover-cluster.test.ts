@@ -1,4 +1,3 @@
-// @module-tag core
 import { Dashboard } from './dashboard';
 import { firstShard, Handover } from './handover';
 import { journey } from './journey';

@@ -89,9 +89,10 @@ test('nodes of different images under one name, and of different versions', asyn
       90_000,
     );
     const { id } = hand.of('master');
+    // Only the image of Redis 8 loads modules, so the settings differ too.
     await watch.expect(
       id,
-      ['differing-images', 'mixed-versions', 'unmonitored-name', 'unwritable-file'],
+      ['differing-images', 'mixed-versions', 'settings-differ', 'unmonitored-name', 'unwritable-file'],
       60_000,
     );
   } finally {

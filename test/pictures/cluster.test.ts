@@ -1,39 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { observedRole } from '../../src/domain/topology';
 import { Dashboard } from '../journey/dashboard';
 import { fillCluster } from '../journey/fill-cluster';
-import type { Ground } from '../journey/ground';
 import { setTheme } from '../journey/theme';
 import { rowOf, seeRow } from '../journey/tree';
 import { scene } from './studio';
 
 const NAME = 'orders';
 
-/** The server counts what a script does, so one call stands for many clients. */
-const READS = `for i = 1, ARGV[1] do redis.pcall('GET', 'key:' .. i) end`;
-
-/** Keeps all masters busy, so that the charts show something. @returns a function that ends it */
-function traffic(ground: Ground, nodes: readonly NodeSnapshot[]): () => Promise<void> {
-  let goesOn = true;
-  const clients = nodes.map(async (node, i) => {
-    for (let n = 0; goesOn; n++) {
-      const reads = 36 + 3 * i + Math.round(6 * Math.sin(n / 40 + i));
-      // Replicas refuse.
-      await ground.run(node, 'EVAL', READS, '0', `${reads}`).catch(() => {});
-      await sleep(100);
-    }
-  });
-  return async () => {
-    goesOn = false;
-    await Promise.all(clients);
-  };
-}
-
 scene('a cluster: how it is, in dark and light; moving slots; mending', 'Dark Modern', async (me) => {
   const { workbench, ground, take } = me;
   const { quickInput } = workbench;
-  const made = await ground.make('cluster', { name: NAME, firstPort: 7000 });
+  const made = await ground.make('cluster', { name: NAME, firstPort: 7000 }, { image: 'redis:8' });
   const masters = made.nodes.filter((n) => observedRole(n) === 'master');
   const [first, second, last] = masters;
   const [heir, , replica] = made.nodes.filter((n) => observedRole(n) === 'replica');
@@ -43,7 +21,8 @@ scene('a cluster: how it is, in dark and light; moving slots; mending', 'Dark Mo
   await seeRow(workbench, NAME, 'healthy');
   const dashboard = await Dashboard.open(workbench, NAME);
   await dashboard.health('All 16384 slots').waitFor();
-  const endTraffic = traffic(ground, made.nodes);
+  await dashboard.frame.getByRole('button', { name: 'Start Sample Traffic' }).click();
+  // Time for the chart to fill.
   await sleep(40_000);
   await dashboard.button('Failover…').click();
   await quickInput.row(first.name).first().waitFor();
@@ -64,7 +43,6 @@ scene('a cluster: how it is, in dark and light; moving slots; mending', 'Dark Mo
   await form.getByText(/[1-9][\d,]+ keys, about/).waitFor();
   await take('reshard-light');
   await form.getByRole('button', { name: 'Cancel' }).click();
-  await endTraffic();
 
   await setTheme(workbench, 'Dark Modern');
   await ground.run(replica, 'CONFIG', 'SET', 'replica-read-only', 'no');

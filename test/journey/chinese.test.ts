@@ -74,6 +74,9 @@ journey(
     errors.expect(/localhost:1/);
     await workbench.runCommand('Redis 拓扑: 创建拓扑…');
     for (const step of ['shape', 'name', 'size'] as const) await wizard.enter(step);
+    // The list can be too long to show its last row.
+    await wizard.at('image');
+    await wizard.box.fill(chinese('Other image…'));
     await wizard.box.choose(chinese('Other image…'));
     await wizard.asked(chinese('Image reference. It is downloaded if the engine does not have it.'));
     await wizard.box.answer('localhost:1/team/valkey:9.1');

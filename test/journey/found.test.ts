@@ -4,6 +4,7 @@ import { ByHand } from '../engine/discovery/by-hand';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { journey } from './journey';
+import { renderedDocument } from './text';
 import { rowOf, rowsOf, seeRow } from './tree';
 
 const IMAGE = 'redis:8.0';
@@ -67,6 +68,8 @@ journey(
         .getByRole('tab', { name: /verified/ })
         .first()
         .waitFor();
+      // It takes the focus when it has loaded, which would close a menu.
+      await renderedDocument(workbench, name);
       await picture('2-verified');
       expect(await hand.cli('a-master', 'INFO', 'commandstats')).not.toMatch(/cmdstat_(set|del):/);
 

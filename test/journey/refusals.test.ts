@@ -31,6 +31,9 @@ journey(
     await wizard.nameIt(name);
     await wizard.enter('size');
 
+    // The list can be too long to show its last row.
+    await wizard.at('image');
+    await wizard.box.fill('Other image…');
     await wizard.box.choose('Other image…');
     await wizard.asked('Image reference');
     await wizard.box.fill('Not An Image');

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { nodeCapabilities, topologyCapabilities } from '../../../src/domain/capabilities';
+import { growthCapabilities, nodeCapabilities, topologyCapabilities } from '../../../src/domain/capabilities';
 import type { Finding } from '../../../src/domain/findings/rule';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
@@ -146,6 +146,12 @@ const repairable = { nodes: [], remedy: { kind: 'action' }, what: text('x'), sev
 
 const withChildren = (row: Row): Row[] => [row, ...row.children.flatMap(withChildren)];
 
+/** The dashboard has a button of its own for additions (webview-ui/bar.ts). */
+const additions: readonly string[] = growthCapabilities(busiest);
+const IN_MORE_MENU = [...topologyCapabilities(busiest), 'repairable']
+  .filter((word) => !additions.includes(word))
+  .join(' ');
+
 /** Where menus open, with the context keys there. */
 const MENUS: [what: string, menu: string, keys: Record<string, string>][] = [
   ...[busiest, { ...busiest, origin: 'discovered' } as const].flatMap((one) =>
@@ -163,7 +169,7 @@ const MENUS: [what: string, menu: string, keys: Record<string, string>][] = [
     {
       webviewId: 'redisTopologyLab.dashboard',
       redisTopology: 't',
-      redisCan: [...topologyCapabilities(busiest), 'repairable'].join(' '),
+      redisCan: IN_MORE_MENU,
     },
   ],
 ];
@@ -208,6 +214,26 @@ describe('menus', () => {
       .filter(({ group }) => !group?.startsWith('inline'))
       .map(({ command }) => command);
     expect(inline.filter((command) => !listed.includes(command))).toEqual([]);
+  });
+
+  it('list additions under the Add button of a dashboard, and other changes under its More button', () => {
+    const offered = (menu: string, redisCan: string) => {
+      const keys = new Map(
+        Object.entries({ webviewId: 'redisTopologyLab.dashboard', redisTopology: 't', redisCan }),
+      );
+      return (menus[menu] ?? []).flatMap(({ command, when }) =>
+        command && holds(when ?? '', keys) ? command.split('.')[1] : [],
+      );
+    };
+    const all = 'replicable shardable watchable unwatched';
+    expect(offered('webview/context', all)).toEqual([
+      'addReplica',
+      'addShard',
+      'addSentinel',
+      'addSentinels',
+    ]);
+    expect(offered('redisTopologyLab.add', all)).toEqual([]);
+    expect(offered('redisTopologyLab.add', IN_MORE_MENU)).toEqual(['changeSettings', 'changeVersion']);
   });
 
   it.each(MENUS)('have about a dozen entries at most: %s', (_, where, keys) => {

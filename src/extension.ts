@@ -72,7 +72,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   };
   const view = new TopologyView(sessions, log);
   const runCall = async (id: string, call: HostCall) =>
-    (await import('./ui/panel/page-calls')).runPageCall(commandContext.at(id), id, call);
+    (await import('./ui/deferred')).runPageCall(commandContext.at(id), id, call);
   const panels: Panels = new Panels(context, homesOn(sessions, migrations), runCall, log);
   // The environment may hold a password, so it must not be written to disk. Terminals restored after a reload lose it.
   context.environmentVariableCollection.persistent = false;
@@ -154,8 +154,8 @@ export function createSessions(
 const undoInterruptedDrills = (context: CommandContext): (() => void) =>
   context.monitor.store.subscribe(({ kind }) => {
     if (kind !== 'list' || context.monitor.store.interruptedDrills.length === 0) return;
-    import('./ui/commands/drill')
-      .then((drills) => drills.undoInterruptedDrills(context))
+    import('./ui/deferred')
+      .then((deferred) => deferred.undoInterruptedDrills(context))
       .catch((error: unknown) => context.log.error(`interrupted drills: ${errorMessage(error)}`));
   });
 
@@ -182,12 +182,12 @@ const CALM_MS = 1500;
 /** Registers every command behind a common error handler. */
 export function registerCommands(context: CommandContext): Disposable {
   // Loading errors are ignored here: the first command to run tries again and reports them.
-  const early = setTimeout(() => import('./ui/commands/commands').catch(() => undefined), CALM_MS);
+  const early = setTimeout(() => import('./ui/deferred').catch(() => undefined), CALM_MS);
   return Disposable.from(
     new Disposable(() => clearTimeout(early)),
     ...COMMAND_IDS.map((id) =>
       commands.registerCommand(id, async (...args: unknown[]) => {
-        const { COMMANDS } = await import('./ui/commands/commands');
+        const { COMMANDS } = await import('./ui/deferred');
         await runCommand(context, id, chosenOn(args), COMMANDS[id]);
       }),
     ),

@@ -5,31 +5,36 @@ import { duration } from './options';
 
 type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
 
+const other =
+  (name: keyof typeof import('./commands/others')): Feature[1] =>
+  async () =>
+    (await import('./commands/others'))[name];
+
 /** The file that adds each feature's commands, in the order of the help. */
 const FEATURES: readonly Feature[] = [
   ['run', () => import('./commands/run')],
-  ['up down remove-engine', () => import('./commands/lifecycle')],
-  ['apply', () => import('./commands/apply')],
+  ['up down remove-engine', other('lifecycleCommands')],
+  ['apply', other('applyCommands')],
   ['ls status diagnose', () => import('./commands/status')],
-  ['verify repair', () => import('./commands/repair')],
-  ['env code', () => import('./commands/connect')],
-  ['cli', () => import('./commands/redis-cli')],
-  ['logs', () => import('./commands/logs')],
-  ['start stop restart kill pause unpause', () => import('./commands/nodes')],
-  ['failover', () => import('./commands/failover')],
-  ['reshard rebalance', () => import('./commands/migration')],
-  ['add remove-node', () => import('./commands/scaling')],
-  ['traffic', () => import('./commands/traffic')],
-  ['drill', () => import('./commands/drill')],
-  ['backup backups restore import export-backup remove-backup', () => import('./commands/backup')],
-  ['export', () => import('./commands/export')],
-  ['explain report', () => import('./commands/report')],
+  ['verify repair', other('repairCommands')],
+  ['env code', other('connectCommands')],
+  ['cli', other('redisCliCommands')],
+  ['logs', other('logsCommands')],
+  ['start stop restart kill pause unpause', other('nodesCommands')],
+  ['failover', other('failoverCommands')],
+  ['reshard rebalance', other('migrationCommands')],
+  ['add remove-node', other('scalingCommands')],
+  ['traffic', other('trafficCommands')],
+  ['drill', other('drillCommands')],
+  ['backup backups restore import export-backup remove-backup', other('backupCommands')],
+  ['export', other('exportCommands')],
+  ['explain report', other('reportCommands')],
   ['mcp', () => import('./commands/mcp')],
 ];
 
 /**
  * Creates the command line.
- * @param args only the features that they mention are loaded, so that a command starts quickly; all if there are none
+ * @param args only the features that they mention are added, so that a command starts quickly; all if there are none
  */
 export async function createProgram(args: readonly string[] = []): Promise<Command> {
   const program = rootCommand();

@@ -55,7 +55,7 @@ function registerTools(context: CommandContext): Disposable {
     ...names.map((name) =>
       lm.registerTool(
         `redisTopology_${name}`,
-        whenInvoked(context, async () => (await import('../app/tools')).TOOLS[name]),
+        whenInvoked(context, async () => (await import('./deferred')).TOOLS[name]),
       ),
     ),
   );
@@ -86,7 +86,7 @@ export function whenInvoked(
           const [tool, meant] = [await load(), await contextForEngine(context, input)];
           const operation = { signal: abort.signal, step: () => {} };
           const said = await tool.act(meant, input, operation, async (conflict) =>
-            (await import('./commands/repair')).decideConflict(conflict),
+            (await import('./deferred')).decideConflict(conflict),
           );
           return new LanguageModelToolResult([new LanguageModelTextPart(said)]);
         } finally {

@@ -31,7 +31,7 @@ export function registerTasks(context: CommandContext): Disposable {
         // The definition from tasks.json with its variables resolved.
         async (resolved) =>
           new TaskTerminal(async (operation) =>
-            (await import('./commands/topology-files')).performTask(
+            (await import('./deferred')).performTask(
               context,
               resolved as unknown as TaskDefinition,
               folderOf(scope),

@@ -19,7 +19,7 @@ test('npm run package makes a VSIX without a warning, and a clean editor runs it
   });
   const said = `${packed.stdout}\n${packed.stderr}`;
   expect(packed.code, said).toBe(0);
-  expect(said).toMatch(/Packaged: .*released\.vsix \(\d+ files, [\d.]+ KB\)/);
+  expect(said).toMatch(/Packaged: .*released\.vsix \(\d+ files, [\d.]+ [KM]B\)/);
   // As vsce and esbuild say it; npm has warnings of its own about whoever's settings.
   expect(said).not.toContain('WARNING');
 

@@ -5,6 +5,7 @@ import { plainTopology } from '../../app/plain-topology';
 import { proposeNodeAction } from '../../app/proposals/nodes';
 import type { Proposal } from '../../app/proposals/proposal';
 import { proposeRemoval, proposeUp } from '../../app/proposals/topology';
+import { differsFromFile } from '../../app/requested-changes';
 import { readTopology } from '../../app/topologies';
 import { BUILT_IN } from '../../docker/endpoint';
 import {
@@ -116,7 +117,6 @@ async function warnOfDifferences(
   { file }: CommandRequest,
 ): Promise<void> {
   if (!file) return;
-  const { differsFromFile } = await import('../../app/requested-changes');
   const difference = await differsFromFile(app, id, file.fields);
   if (!difference) return;
   out.warn(difference);

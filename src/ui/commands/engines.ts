@@ -8,6 +8,7 @@ import {
 } from '../../docker/built-in-engine';
 import { listContexts } from '../../docker/contexts';
 import { BUILT_IN, presentSockets, SWARM, wellKnownSockets } from '../../docker/endpoint';
+import { swarmSize } from '../../docker/swarm-machines';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -47,7 +48,6 @@ interface EngineChoice extends QuickPickItem {
 
 /** The machines of the Swarm that the engine in use manages, if there are several. */
 async function swarmChoice(monitor: EngineMonitor, mark: (value: string) => string): Promise<EngineChoice[]> {
-  const { swarmSize } = await import('../../docker/swarm-machines');
   const size = await swarmSize(monitor.connect()).catch((error: unknown) => {
     // The tree already reports an engine that does not respond.
     monitor.log.debug(`cannot tell whether the engine manages a Swarm: ${errorMessage(error)}`);

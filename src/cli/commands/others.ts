@@ -1,0 +1,17 @@
+// These are loaded together. Each separate import() splits shared code into more files, and vsce warns above 100.
+
+export * as applyCommands from './apply';
+export * as backupCommands from './backup';
+export * as connectCommands from './connect';
+export * as drillCommands from './drill';
+export * as exportCommands from './export';
+export * as failoverCommands from './failover';
+export * as lifecycleCommands from './lifecycle';
+export * as logsCommands from './logs';
+export * as migrationCommands from './migration';
+export * as nodesCommands from './nodes';
+export * as redisCliCommands from './redis-cli';
+export * as repairCommands from './repair';
+export * as reportCommands from './report';
+export * as scalingCommands from './scaling';
+export * as trafficCommands from './traffic';

@@ -1,0 +1,8 @@
+// What activation does without. One import() for all of it keeps the bundler from splitting it into many small files.
+
+export { TOOLS } from '../app/tools';
+export { COMMANDS } from './commands/commands';
+export { undoInterruptedDrills } from './commands/drill';
+export { decideConflict } from './commands/repair';
+export { performTask } from './commands/topology-files';
+export { runPageCall } from './panel/page-calls';

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { machineOf } from '../domain/addresses';
 import { errorMessage, Failure } from '../domain/failure';
@@ -50,7 +51,7 @@ export class Machine {
       // Otherwise every request to a machine that is switched off would take until its time limit.
       if (trouble) await within(RETURNS_WITHIN_MS, call.abortSignal, () => this.#return());
       const answer = await (withinMs === undefined
-        ? this.#dial(call)
+        ? this.#withoutLimit(call)
         : within(withinMs, call.abortSignal, (abortSignal) =>
             this.#unlessSilent(this.#dial({ ...call, abortSignal })),
           ));
@@ -62,6 +63,21 @@ export class Machine {
       if (engineTrouble(reason) === undefined) throw reason;
       this.trouble = new Error(`${this.name}: ${errorMessage(reason)}`, { cause: reason });
       throw this.trouble;
+    }
+  }
+
+  /** A read is given up if the machine falls silent. A change is awaited, because it may still take effect. */
+  async #withoutLimit(call: Call): Promise<unknown> {
+    const answer = this.#dial(call);
+    if (call.method !== 'GET') return answer;
+    try {
+      return await this.#unlessSilent(answer);
+    } catch (error) {
+      // Nobody would read a stream that opens after all.
+      void Promise.allSettled([answer]).then(([late]) => {
+        if (late.status === 'fulfilled' && late.value instanceof Readable) late.value.destroy();
+      });
+      throw error;
     }
   }
 

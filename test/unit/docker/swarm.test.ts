@@ -83,6 +83,17 @@ test('an answer to an earlier question does not dispel a doubt', async () => {
   expect(machine.trouble).toBeUndefined();
 });
 
+test('a read without a time limit ends when its machine is doubted and silent', {
+  timeout: 15_000,
+}, async () => {
+  const machine = new Machine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
+  await ping(machine.engine);
+  swarm.silent.add('two');
+  const askedBefore = machine.ask({ ...GET, path: '/images/redis/json' });
+  machine.trouble = new Error('nothing on two responds');
+  await expect(askedBefore).rejects.toThrow('no reply within 1 s');
+});
+
 test('a doubted machine is away only if it does not reply, and is back as soon as it does', {
   timeout: 20_000,
 }, async () => {

@@ -1,4 +1,5 @@
-import type { Question } from '../app/proposals/proposal';
+import { foreseenLoss, type Proposal, type Question } from '../app/proposals/proposal';
+import { text } from '../domain/text';
 import type { Invocation } from './invocation';
 import { say } from './output';
 
@@ -11,6 +12,17 @@ export const plainPlan = ({ title, remarks, lines }: Question) => ({
 export function planLines(question: Question): string[] {
   const { title, remarks, steps } = plainPlan(question);
   return [title, ...remarks, ...steps.map((step) => `  ${step}`)];
+}
+
+/** In a dry run, a plan begins with the loss that its checks find. @throws Failure, Cancelled */
+export async function checked<P extends Proposal<unknown>>(
+  { options, operation }: Invocation,
+  proposal: P,
+): Promise<P> {
+  const loss = options.dryRun && (await foreseenLoss(proposal, operation));
+  if (!loss) return proposal;
+  const refusal = options.acceptLoss ? [] : [text('This is refused without --accept-loss.')];
+  return { ...proposal, remarks: [loss, ...refusal, ...proposal.remarks] };
 }
 
 /** The last line of a command that only showed what it would do. */

@@ -3,6 +3,7 @@ import { planFailover } from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { checkFailover } from '../../operations/failover/check-readiness';
 import type { Application } from '../application';
 import { failOver, promoteReplica } from '../failover';
 import { selectNode } from '../select-node';
@@ -31,6 +32,7 @@ export function proposeFailover(
       title: text('Fail over from {0} to {1}?', plan.master.name, plan.to.name),
       remarks: plan.cost,
       lines: stepLines(plan.steps),
+      check: (operation) => checkFailover(app.monitor, topology, plan, operation),
       run: (operation) => failOver(app, topology, plan.to.id, operation),
     };
   const [promotion] = plan.promotions;
@@ -41,6 +43,8 @@ export function proposeFailover(
     remarks: promotion.givesUp,
     lines: stepLines(promotion.steps),
     promotes: promotion.to.name,
+    check: (operation) =>
+      checkFailover(app.monitor, topology, { to: promotion.to, others: promotion.others }, operation),
     run: (operation) => promoteReplica(app, topology, promotion, operation),
   };
 }

@@ -1,3 +1,4 @@
+import { LossRefused } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
 import type { Text } from '../../domain/text';
 
@@ -15,6 +16,25 @@ export interface Question {
  * API and the library run it at once.
  */
 export interface Proposal<Result> extends Question {
+  /**
+   * The checks of the servers with which `run` begins. They change nothing, but take too long for every plan.
+   * @throws LossRefused, Failure, Cancelled
+   */
+  check?(operation: OperationContext): Promise<unknown>;
   /** @throws Failure, Cancelled */
   run(operation: OperationContext): Promise<Result>;
+}
+
+/** The loss for which a proposal's checks would refuse it now. @throws Failure if it cannot run at all; Cancelled */
+export async function foreseenLoss(
+  proposal: Proposal<unknown>,
+  operation: OperationContext,
+): Promise<Text | undefined> {
+  try {
+    await proposal.check?.({ ...operation, acceptLoss: false });
+    return undefined;
+  } catch (error) {
+    if (error instanceof LossRefused) return error.what;
+    throw error;
+  }
 }

@@ -10,6 +10,7 @@ import { countSlots, formatSlots } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { findNodeByName } from '../../domain/topology';
+import { checkMoves } from '../../operations/migration/check-moves';
 import type { Application } from '../application';
 import { estimateMigration, moveSlots } from '../migration';
 import type { Proposal } from './proposal';
@@ -58,6 +59,7 @@ export function proposeReshard(
         text('{0} keys ({1}), about {2}', formatCount(keys), formatBytes(bytes), formatDuration(estimateMs)),
       ];
     },
+    check: (operation) => checkMoves(app.monitor, topology, plan.moves, operation),
     async run(operation) {
       const result = await moveSlots(app, topology, plan.moves, undefined, operation);
       return { ...result, summary: migrationEnd(result) };

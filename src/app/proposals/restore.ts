@@ -6,6 +6,8 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { connectedPrograms } from '../../monitor/connected-programs';
+import { checkImport } from '../../operations/backup/import-data';
+import { checkRestore } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
 import { checkDataFiles, importData, restoreAnew, restoreBackup } from '../backup';
 import type { Proposal, Question } from './proposal';
@@ -39,6 +41,7 @@ export async function proposeRestore(
   );
   return {
     ...(await replacementQuestion(app, topology, source)),
+    check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
     run: (operation) => restoreBackup(app, backup, topology, operation),
   };
 }
@@ -49,13 +52,14 @@ export async function proposeImport(
   topology: TopologySnapshot,
   paths: readonly string[],
 ): Promise<Proposal<Text>> {
-  await checkDataFiles(paths);
+  const files = await checkDataFiles(paths);
   return {
     ...(await replacementQuestion(
       app,
       topology,
       text('It is replaced by the data in {0}.', paths.join(', ')),
     )),
+    check: (operation) => checkImport(app.monitor, files, topology.id, operation),
     run: (operation) => importData(app, paths, topology, operation),
   };
 }

@@ -6,9 +6,11 @@ import { majorityOf } from '../../domain/scaling/sizes';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { findNodeByName, observedRole } from '../../domain/topology';
+import { checkMoves } from '../../operations/migration/check-moves';
 import type { Application } from '../application';
 import { addNodes, planAddition, removeNode } from '../scaling';
 import { selectNode } from '../select-node';
+import { proposeFailover } from './failover';
 import type { Proposal } from './proposal';
 
 export interface Scaled {
@@ -98,6 +100,10 @@ export function proposeNodeRemovals(
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,
       lines: stepLines(plan.steps),
+      async check(operation) {
+        if (plan.successor) await proposeFailover(app, topology, plan.successor.name).check?.(operation);
+        else if (plan.moves.length > 0) await checkMoves(app.monitor, topology, plan.moves, operation);
+      },
       run: async (operation) => ({ nodes, summary: await removeNode(app, topology, plan, operation) }),
     };
   });

@@ -16,7 +16,7 @@ import { type Text, text } from '../../domain/text';
 import { type Invocation, isAgreed, perform, READS } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, example, topologyCommand, YES } from '../options';
 import { say, table } from '../output';
-import { showPlans } from '../plans';
+import { checked, showPlans } from '../plans';
 import { performOn, topologyFor } from '../topologies';
 
 export function addCommands(program: Command): void {
@@ -148,7 +148,7 @@ async function replaceData(
 ): Promise<boolean> {
   const { out, operation, options } = invocation;
   if (!isAgreed(invocation)) {
-    showPlans(invocation, proposal);
+    showPlans(invocation, await checked(invocation, proposal));
     return options.dryRun === true;
   }
   const summary = say(await proposal.run(operation));

@@ -8,7 +8,7 @@ import { inCommands } from '../advice';
 import { type ReportOptions, reporting, withClientReport } from '../client-report';
 import type { CommonOptions } from '../invocation';
 import { ACCEPT_LOSS, changingCommand } from '../options';
-import { showPlans } from '../plans';
+import { checked, showPlans } from '../plans';
 import { performOn } from '../topologies';
 
 export function addCommands(program: Command): void {
@@ -29,7 +29,7 @@ export function addCommands(program: Command): void {
       (name: string, node: string | undefined, options: ReportOptions & CommonOptions, command: Command) =>
         performOn(command, name, async (invocation, topology) => {
           const proposal = proposeFailover(invocation.app, topology, node, true);
-          if (options.dryRun) return showPlans(invocation, proposal);
+          if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
           if (proposal.promotes !== undefined && !options.yes && !options.acceptLoss)
             throw new Failure(text('The master of {0} is lost', topology.name), {
               next: text(

@@ -6,7 +6,7 @@ import { inCommands } from '../advice';
 import { reporting, withClientReport } from '../client-report';
 import { exitCodeAfter, OK } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, repeated, whole } from '../options';
-import { showPlans } from '../plans';
+import { checked, showPlans } from '../plans';
 import { performOn } from '../topologies';
 
 interface ReshardOptions {
@@ -40,7 +40,7 @@ export function addCommands(program: Command): void {
 
 function reshard(command: Command, name: string, request: NamedMigrationRequest): Promise<void> {
   return performOn(command, name, async (invocation, topology) => {
-    const proposal = proposeReshard(invocation.app, topology, request);
+    const proposal = await checked(invocation, proposeReshard(invocation.app, topology, request));
     if (invocation.options.dryRun)
       return showPlans(invocation, {
         ...proposal,

@@ -8,7 +8,7 @@ import {
 import { type Invocation, isAgreed } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, type StrategyOptions, whole, withStrategy, YES } from '../options';
 import { say } from '../output';
-import { plainPlan, planLines, showPlans, unchanged } from '../plans';
+import { checked, plainPlan, planLines, showPlans, unchanged } from '../plans';
 import { performOn } from '../topologies';
 
 export function addCommands(program: Command): void {
@@ -45,14 +45,15 @@ export function addCommands(program: Command): void {
 /** @returns false if the caller agreed without choosing between several strategies */
 async function removeNode(invocation: Invocation, proposals: readonly RemovalProposal[]): Promise<boolean> {
   const { out, operation } = invocation;
-  const only = proposals.length === 1 ? proposals[0] : undefined;
+  const [first, ...others] = proposals;
+  const only = first && others.length === 0 ? await checked(invocation, first) : undefined;
   if (only && isAgreed(invocation)) {
     const { nodes, summary } = await only.run(operation);
     out.result({ removed: nodes, summary: say(summary) }, say(summary));
     return true;
   }
   out.result(
-    { ways: proposals.map((one) => ({ strategy: one.strategy, ...plainPlan(one) })) },
+    { ways: (only ? [only] : proposals).map((one) => ({ strategy: one.strategy, ...plainPlan(one) })) },
     only
       ? [...planLines(only), unchanged(invocation)]
       : [

@@ -8,7 +8,7 @@ import type { Engine } from '../../docker/engine';
 import { uploadFile } from '../../docker/file-streams';
 import { filesLabels } from '../../docker/labels';
 import { createVolume } from '../../docker/volumes';
-import { backupVolume, DUMP_FILE, isRdbName, shardPath } from '../../domain/backup';
+import { backupVolume, DUMP_FILE, isRdbName, type Snapshots, shardPath } from '../../domain/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
@@ -18,7 +18,7 @@ import { withVolume } from './backup-volume';
 import { discardBackup } from './create-backup';
 import { dataMasters } from './data-masters';
 import { progressCounter } from './progress';
-import { type Restored, restoreBackup } from './restore-backup';
+import { checkRestore, type Restored, restoreBackup } from './restore-backup';
 
 /** An RDB file on this machine. */
 export interface DataFile {
@@ -67,12 +67,36 @@ async function checkFile(path: string): Promise<DataFile> {
  * this process dies, that volume is listed as an unfinished backup.
  * @throws what {@link restoreBackup} throws
  */
-export async function importData(
+export function importData(
   monitor: EngineMonitor,
   files: readonly DataFile[],
   topologyId: string,
   operation: OperationContext,
 ): Promise<Restored> {
+  return withUpload(monitor, files, topologyId, operation, (upload) =>
+    restoreBackup(monitor, upload, topologyId, operation),
+  );
+}
+
+/** {@link checkRestore} for RDB files. */
+export function checkImport(
+  monitor: EngineMonitor,
+  files: readonly DataFile[],
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  return withUpload(monitor, files, topologyId, operation, (upload) =>
+    checkRestore(monitor, upload, topologyId, operation),
+  );
+}
+
+async function withUpload<T>(
+  monitor: EngineMonitor,
+  files: readonly DataFile[],
+  topologyId: string,
+  operation: OperationContext,
+  act: (upload: Snapshots) => Promise<T>,
+): Promise<T> {
   const engine = await monitor.connect();
   const { topology, masters } = await dataMasters(monitor, topologyId);
   const shards = files.map(({ name, bytes }) => ({ node: name, file: DUMP_FILE, bytes, keys: 0 }));
@@ -89,7 +113,7 @@ export async function importData(
     await withVolume(engine, mount, signal, async (containerId) => {
       for (const [i, file] of files.entries()) await copyIn(engine, containerId, file, i, operation);
     });
-    return await restoreBackup(monitor, upload, topologyId, operation);
+    return await act(upload);
   } finally {
     await discardBackup(monitor, engine, upload);
   }

@@ -39,12 +39,38 @@ export interface Restored {
  * @throws LossRefused if not everything fits or can be carried over
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
-export async function restoreBackup(
+export function restoreBackup(
   monitor: EngineMonitor,
   backup: Snapshots,
   topologyId: string,
   operation: OperationContext,
 ): Promise<Restored> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan) => {
+    await stopTrafficForRestore(plan.to, operation);
+    const { keys, remarks } = await replaceSafely(monitor, plan, operation);
+    // Imported files come without a number of keys.
+    const expired = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
+    return { keys, expired, ...(remarks.length > 0 && { remarks }) };
+  });
+}
+
+/** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
+export function checkRestore(
+  monitor: EngineMonitor,
+  backup: Snapshots,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async () => {});
+}
+
+async function withCheckedPlan<T>(
+  monitor: EngineMonitor,
+  backup: Snapshots,
+  topologyId: string,
+  operation: OperationContext,
+  act: (plan: RestorePlan) => Promise<T>,
+): Promise<T> {
   const to = openTarget(monitor, await dataMasters(monitor, topologyId));
   try {
     operation.step(text('Loading {0}', backup.name));
@@ -52,11 +78,7 @@ export async function restoreBackup(
       const tooFull = await roomProblems(await monitor.connect(), plan, operation.signal);
       const next = tooFull.length > 0 ? text('Raise the memory limit.') : text('Nothing was changed.');
       refuseLoss(operation, [...plan.losses, ...tooFull], next);
-      await stopTrafficForRestore(to, operation);
-      const { keys, remarks } = await replaceSafely(monitor, plan, operation);
-      // Imported files come without a number of keys.
-      const expired = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
-      return { keys, expired, ...(remarks.length > 0 && { remarks }) };
+      return act(plan);
     });
   } catch (error) {
     throw explained(text('{0} was not restored', backup.name), error);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { probePort } from '../../docker/exec';
-import type { FailoverOutcome } from '../../domain/failover/failover-plan';
+import type { FailoverOutcome, NodeRef } from '../../domain/failover/failover-plan';
 import {
   accessLosses,
   differenceRemarks,
@@ -18,16 +18,16 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ServerError } from '../../redis/reply';
-import { explained, type FailoverNode } from '../node-handle';
+import { connectNodes, explained, type FailoverNode } from '../node-handle';
 import { memoryAfterEviction } from '../read-memory';
 import { readSettings } from '../server-settings';
 import { settleAll } from '../wait';
 
-interface Roles {
+interface Roles<Node = FailoverNode> {
   /** Undefined if it is lost. */
-  readonly master?: FailoverNode;
-  readonly to: FailoverNode;
-  readonly others: readonly FailoverNode[];
+  readonly master?: Node;
+  readonly to: Node;
+  readonly others: readonly Node[];
 }
 
 export interface Readiness {
@@ -92,6 +92,20 @@ export async function checkReadiness(
       ...unchecked,
     ],
   };
+}
+
+/** {@link checkReadiness} for the nodes of a plan that does not run yet. @throws LossRefused, Failure, Cancelled */
+export async function checkFailover(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  { master, to, others }: Roles<NodeRef>,
+  operation: OperationContext,
+): Promise<void> {
+  const handle = await connectNodes(monitor, topology, operation);
+  const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
+  await checkReadiness(monitor, topology, roles, operation).catch((error: unknown) => {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  });
 }
 
 async function examine({ name, connection }: FailoverNode): Promise<Participant> {

@@ -1,6 +1,5 @@
 import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
-import { refuseLoss } from '../../domain/loss';
 import { chooseMethod } from '../../domain/migration/migration-method';
 import type { MigrationResult, MoveMethod } from '../../domain/migration/migration-progress';
 import { type Move, movesProblem } from '../../domain/migration/moves';
@@ -15,7 +14,7 @@ import { askedNow, type MigrationContext, migrate } from './migrate';
 import { CircuitBreaker } from './migrate-keys';
 import { type CountedMove, countKeys, countMoves, keysIn } from './migration-node';
 import type { Migrations } from './running-migrations';
-import { lostCompactionRules } from './time-series-rules';
+import { lostCompactionRules, refuseLostRules } from './time-series-rules';
 
 /** Default limit for how long one call may block a source, in ms. */
 export const DEFAULT_BUDGET_MS = 20;
@@ -82,14 +81,10 @@ async function checkAndMoveKeys(
   budgetMs: number,
 ): Promise<number> {
   const { counter, room, acceptLoss } = migration;
-  const rules = await lostCompactionRules(migration, moves);
+  const rules = await lostCompactionRules(migration.nodes, moves, migration.control.signal);
   // After an aborted atomic migration, the room has been checked, and the target may still be freeing what it received.
   if (counter.method === 'keyByKey') await room.demand(moves, acceptLoss, rules);
-  refuseLoss(
-    migration,
-    rules,
-    text('Leave these slots where they are, or create the rules again afterwards (TS.CREATERULE).'),
-  );
+  refuseLostRules(migration, rules);
   for (const loss of rules) counter.remark(loss);
   counter.method = 'keyByKey';
   return moveKeyByKey(slotTransfers(migration, moves), { ...migration, budgetMs });

@@ -26,8 +26,8 @@ import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
 import { LOADED_MS } from '../backup/loaded-server';
 import { loadedModules } from '../backup/modules';
 import { demandTls, fetchImage, serverVersionOf } from '../create/inspect-image';
-import { checkReadiness } from '../failover/check-readiness';
-import { connectNodes, explained } from '../node-handle';
+import { checkFailover } from '../failover/check-readiness';
+import { explained } from '../node-handle';
 import { interruptedMasters } from './hand-over';
 import { changedConfig, nodesLacking, readConfig, reportedValues, saveConfig } from './node-config';
 import { currentTopology, settledTopology } from './settled-topology';
@@ -191,9 +191,7 @@ async function demandRestartable(
   const plan = planFailover(topology, master.id);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  const handle = await connectNodes(monitor, topology, operation);
-  const roles = { master: handle(plan.master), to: handle(plan.to), others: plan.others.map(handle) };
-  await checkReadiness(monitor, topology, roles, operation);
+  await checkFailover(monitor, topology, plan, operation);
 }
 
 async function rejectedWrites(

@@ -1,0 +1,31 @@
+import { chooseMethod } from '../../domain/migration/migration-method';
+import type { Move } from '../../domain/migration/moves';
+import type { OperationContext } from '../../domain/operation-context';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { explained } from '../node-handle';
+import { countMoves, MigrationNodes } from './migration-node';
+import { MigrationRoom } from './migration-room';
+import { lostCompactionRules, refuseLostRules } from './time-series-rules';
+
+/** Checks that slots can move without a loss, and moves none. @throws LossRefused, Failure, Cancelled */
+export async function checkMoves(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  moves: readonly Move[],
+  operation: OperationContext,
+): Promise<void> {
+  const nodes = new MigrationNodes(monitor, topology);
+  try {
+    const counted = await countMoves(moves, async (id) => nodes.of(id));
+    const isAtomic = chooseMethod(topology, moves).method === 'atomic';
+    const rules = isAtomic ? [] : await lostCompactionRules(nodes, counted, operation.signal);
+    await new MigrationRoom(monitor, topology, nodes, operation).demand(counted, operation.acceptLoss, rules);
+    refuseLostRules(operation, rules);
+  } catch (error) {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  } finally {
+    nodes.close();
+  }
+}

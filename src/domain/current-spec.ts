@@ -18,7 +18,9 @@ export function specToRepeat(snapshot: TopologySnapshot): Spec {
     ...(snapshot.spec ? commonOf(snapshot.spec) : usesTls(snapshot) ? { tls: true as const } : {}),
   };
   // A master that does not respond is listed among the replicas of its shard.
-  const replicas = Math.max(...shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1)), 0);
+  const perShard = shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1));
+  // Outside a cluster, a second master is a replica that has left, or an old master that has just returned.
+  const replicas = Math.max(snapshot.nodes.length - sentinels.length - 1, 0);
   switch (made.shape) {
     case 'replication':
       return { ...made, replicas };
@@ -26,7 +28,7 @@ export function specToRepeat(snapshot: TopologySnapshot): Spec {
       return {
         ...made,
         masters: shards.length,
-        replicasPerMaster: replicas,
+        replicasPerMaster: Math.max(...perShard, 0),
         ...clientsNow(snapshot, made),
       };
     case 'sentinel': {

@@ -10,6 +10,7 @@ import { isDataNode } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { isAt, masterOf, observedRole } from '../../domain/topology';
+import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { provePingsAnswered } from '../failover/answered-pings';
 import { runFailover } from '../failover/run-failover';
@@ -18,7 +19,7 @@ import { makeMaster, redirect, StepLog, saveConfigurations } from '../failover/s
 import { connectNodes, nodeHandles } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { serverFile } from './node-config';
-import { currentTopology, SETTLED_MS } from './settled-topology';
+import { currentTopology, SETTLED_MS, staysAway } from './settled-topology';
 
 /**
  * Not empty while a master hands over. It tells our unfinished failover from roles that a user has arranged. It is
@@ -102,6 +103,11 @@ export async function finishHandOver(
     what,
     async () => {
       const now = await currentTopology(monitor, topologyId);
+      const away = now.nodes.find(staysAway);
+      if (away)
+        throw new Failure(text('{0} cannot be changed while {1} is not responding', now.name, away.name), {
+          next: text('Use {0}, then try again.', userAction('startAll')),
+        });
       const busy = now.nodes.find((node) => !observedRole(node))?.name ?? failingOver(now);
       if (busy !== undefined) return new NotYet(`${busy} is not ready`);
       return now.nodes.filter(isMaster).length > 1 ? new NotYet('several nodes are master') : now;

@@ -20,6 +20,10 @@ export async function currentTopology(monitor: EngineMonitor, topologyId: string
   return topology;
 }
 
+/** Whether waiting for a node is pointless. */
+export const staysAway = ({ container }: NodeSnapshot): boolean =>
+  container.state !== 'running' || container.cutOffFrom !== undefined;
+
 const isBusy = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data'
     ? answer.server.loading || (answer.replication.role === 'replica' && answer.replication.syncInProgress)
@@ -44,10 +48,7 @@ export function settledTopology(
     const why = unsettled(topology, pending);
     if (why === undefined) return topology;
     if (topology.nodes.some(isBusy)) busyAt = Date.now();
-    const staysAway = topology.nodes.some(
-      ({ container }) => container.state !== 'running' || container.cutOffFrom,
-    );
-    if (staysAway || Date.now() - busyAt > SETTLED_MS)
+    if (topology.nodes.some(staysAway) || Date.now() - busyAt > SETTLED_MS)
       throw new Failure(what, { why, next, remedies: ['openDashboard'] });
     return new NotYet(why);
   };

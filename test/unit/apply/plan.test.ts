@@ -140,3 +140,9 @@ test('an invalid record is ignored', () => {
     expect(parseRecord(JSON.stringify({ ...record, ...flaw }))).toBeUndefined();
   expect(parseRecord('{')).toBeUndefined();
 });
+
+test('an old master that has just returned counts as a replica', () => {
+  const nodes = [observed(0, master(1, [])), observed(1, master(1, []))];
+  const returned = { ...topology('replication', nodes), spec: spec('replication', { replicas: 1 }) };
+  expect(specDifferences(returned, { fields: { replicas: 1 }, omitted: 'keep' })).toEqual([]);
+});

@@ -1,0 +1,96 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { proposeNodeAction } from '../../../src/app/proposals/nodes';
+import { killContainer } from '../../../src/docker/containers';
+import { Failure } from '../../../src/domain/failure';
+import type { Shape, Spec } from '../../../src/domain/spec';
+import type { Text } from '../../../src/domain/text';
+import { observedRole } from '../../../src/domain/topology';
+import { currentTopology } from '../../../src/operations/restart/settled-topology';
+import { deleteBackupsOf } from '../../search/backups';
+import { node, quickFailover, work } from '../create/bed';
+import { isMaster } from '../restart/checked-data';
+import { ApplyBed, only } from './apply-bed';
+import { atNewPoint } from './interrupt';
+
+const bed = new ApplyBed();
+const request = only({ image: 'redis:8.0', extraConfig: ['hz 20'] });
+const roles = async () => (await currentTopology(bed.monitor, bed.id)).nodes.map(observedRole);
+
+/** @returns the failure that the kill has caused, if any */
+async function applyAndKill(
+  role: string,
+  when: (kill: () => void) => (step: Text) => void,
+): Promise<Failure | undefined> {
+  const engine = await bed.engine();
+  let killed: Promise<unknown> | undefined;
+  const step = when(() => {
+    const victim = node(bed.get(bed.id), (one) => isMaster(one) === (role === 'master'));
+    killed ??= killContainer(engine, victim.container.id, 'SIGKILL');
+  });
+  try {
+    await (await bed.propose(request)).run({ ...work(), step });
+    return undefined;
+  } catch (error) {
+    if (!killed || !(error instanceof Failure)) throw error;
+    return error;
+  } finally {
+    await killed;
+  }
+}
+
+async function startAll(): Promise<void> {
+  const topology = await currentTopology(bed.monitor, bed.id);
+  await (await proposeNodeAction(bed.app, topology, 'start', [])).run(work());
+  await expect.poll(roles, { timeout: 30_000 }).not.toContain(undefined);
+}
+
+async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promise<unknown>): Promise<void> {
+  await bed.begin(shape, 'redis:7.0', size);
+  const created = bed.get(bed.id);
+  onTestFinished(() => deleteBackupsOf(bed.app, created));
+  const expectKept = await bed.fill(7);
+  await act();
+  expect(await bed.propose(request)).toMatchObject({ changes: false });
+  expect(bed.dataNodes.map(({ container }) => container.image)).toEqual(['redis:8.0', 'redis:8.0']);
+  expect(await bed.setting('hz')).toEqual(['20', '20']);
+  await expectKept();
+}
+
+test.each<[string, Shape, Partial<Spec>]>([
+  ['master', 'replication', { replicas: 1 }],
+  ['replica', 'replication', { replicas: 1 }],
+  ['master', 'cluster', { masters: 1, replicasPerMaster: 1 }],
+])(
+  'an upgrade keeps the data although the %s dies again and again (%s)',
+  (role, shape, size) =>
+    expectUpgrade(shape, size, async () => {
+      const passed: string[] = [];
+      for (let runs = 0; runs === passed.length; runs++) {
+        const failure = await applyAndKill(role, (kill) =>
+          atNewPoint(passed, (point) => {
+            passed.push(point);
+            kill();
+          }),
+        );
+        expect(String(failure)).not.toMatch(/Timed out.*interrupted failover/);
+        await startAll();
+      }
+      expect(passed.length).toBeGreaterThan(6);
+    }),
+  600_000,
+);
+
+test(
+  'an upgrade is finished right after the return of a master that the sentinels have replaced',
+  () =>
+    expectUpgrade('sentinel', { ...quickFailover(4000), replicas: 1, sentinels: 1, quorum: 1 }, async () => {
+      const failure = await applyAndKill('master', (kill) => ({ key }) => {
+        if (key.startsWith('Failing over')) kill();
+      });
+      expect(failure).toBeDefined();
+      await expect.poll(roles, { timeout: 60_000 }).toEqual([undefined, 'master', 'sentinel']);
+      await startAll();
+      await bed.apply(request);
+    }),
+  300_000,
+);

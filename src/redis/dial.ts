@@ -183,7 +183,10 @@ export async function openRoute(target: Target, route: DirectRoute | 'tunnel'): 
 }
 
 export function failedRoute(route: RouteName, error: unknown): FailedRoute {
-  const why = errorMessage(error);
+  const said = errorMessage(error);
+  // Which program a tunnel would have run there is of no use to a reader.
+  const stopped = /container ([\da-f]{12})\w* is not running/i.exec(said)?.[1];
+  const why = stopped ? `container ${stopped} is not running` : said;
   // Programs in containers, which tunnels go through, say it in words.
   const how = /refused/i.test(why)
     ? 'refused'

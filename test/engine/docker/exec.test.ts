@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startContainer } from '../../../src/docker/containers';
 import { exec, openExec, openTunnel } from '../../../src/docker/exec';
 import { Cancelled, Failure } from '../../../src/domain/failure';
+import { dial } from '../../../src/redis/dial';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;
@@ -150,5 +151,13 @@ test('a tunnel into a container that does not run is a failure', async () => {
   await expect(openTunnel(lab.engine, stopped, 6379)).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining('is not running'),
+  });
+});
+
+test('a server in a stopped container is reported as that, without the details of the tunnel', async () => {
+  const stopped = await lab.container('unreachable');
+  const tunnel = () => openTunnel(lab.engine, stopped, 6379);
+  await expect(dial({ key: stopped, name: 'a', tunnel })).rejects.toMatchObject({
+    message: `container ${stopped.slice(0, 12)} is not running`,
   });
 });

@@ -141,7 +141,7 @@ journey('settings and version are changed, and TLS comes with a copy', 'apply-ch
   await workbench.dialog('redis:7.0 → redis:8.0').waitFor();
   await picture('3-version-plan');
   await workbench.answerDialog('redis:7.0 → redis:8.0', 'Apply');
-  await workbench.notification(/Changed .*redis:8\.0/).waitFor();
+  await workbench.notification(/Changed .*redis:8\.0.*previous data is kept as/).waitFor();
   await seeRow(workbench, name, 'healthy');
   await picture('4-upgraded');
   const upgraded = expect.stringMatching(/redis_version:8\.0.*maxmemory_human:48\.00M/s);

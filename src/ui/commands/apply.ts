@@ -86,7 +86,10 @@ export async function reviewAndApply(
       t('Apply'),
     );
   const at = monitor.now();
-  const { summary, remarks, programs } = await withProgress(context, t('Changing {0}', name), proposal.run);
+  const applied = await withProgress(context, t('Changing {0}', name), proposal.run);
+  const { summary, programs, backup } = applied;
+  const kept = backup === undefined ? [] : [text('The previous data is kept as "{0}".', backup)];
+  const remarks = [...applied.remarks, ...kept];
   // Without a button, VS Code would show only the first line.
   if (programs.length === 0)
     return inform(

@@ -285,7 +285,8 @@ function sparkline(all: readonly number[], tint?: string): Child {
   const values = all.slice(all.findIndex((value) => !Number.isNaN(value)));
   const known = values.filter((value) => !Number.isNaN(value));
   if (known.length < 2) return undefined;
-  const most = Math.max(...known) * 1.15 || 1;
+  // With a smaller scale than the chart's, a single command would look like a burst.
+  const most = Math.max(Math.max(...known) * 1.15, niceMaximum(0));
   return el(
     'span',
     { key: 'spark', class: 'spark', 'aria-hidden': 'true' },

@@ -1,6 +1,6 @@
 import { baselineFor, type ComparedRow, compareDrills } from '../src/domain/drill/compare-drills';
 import type { DrillReport } from '../src/domain/drill/drill-result';
-import { FAULT_WORDS } from '../src/domain/drill/plan-drill';
+import { faultDone } from '../src/domain/drill/drill-result';
 import { heading, textButton } from './controls';
 import { chartsToCompare } from './drill-charts';
 import { type Child, el, type VNode } from './elements';
@@ -43,7 +43,7 @@ export function sideBySide(drill: DrillReport, all: readonly DrillReport[], act:
     el(
       'option',
       { key: String(one.at), value: String(one.at), selected: one === other },
-      `${startOf(one)} · ${localize(FAULT_WORDS[one.fault].done(one.victim.name))}`,
+      `${startOf(one)} · ${localize(faultDone(one))}`,
     );
   const change = (event: Event): void =>
     choose(drill, Number((event.target as HTMLSelectElement).value), act);

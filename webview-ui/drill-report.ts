@@ -2,11 +2,12 @@ import {
   type DrillReport,
   drillVerdict,
   failedWrites,
+  faultDone,
   lessons,
   longestWait,
   lostWrites,
 } from '../src/domain/drill/drill-result';
-import { FAULT_WORDS, possibleFaults } from '../src/domain/drill/plan-drill';
+import { possibleFaults } from '../src/domain/drill/plan-drill';
 import { shardFor } from '../src/domain/failover/plan-failover';
 import { programAdvice } from '../src/domain/programs/program-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
@@ -83,8 +84,8 @@ function header(drill: DrillReport, victim: NodeSnapshot | undefined, scene: Sce
 
 /** The verdict and the main figures, which never change. */
 const summary = memo((drill: DrillReport): VNode => {
-  const { fault, victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
-  const done = FAULT_WORDS[fault].done(victim.name);
+  const { victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
+  const done = faultDone(drill);
   const tookOver = rescue.kind === 'failover' && masterAfter !== undefined && masterAfter !== victim.name;
   const lost = lostWrites(drill);
   const wait = longestWait(felt);
@@ -190,7 +191,8 @@ function refusals({ felt }: DrillReport): Child {
 /** The longest waits of all drills, each linked to its report. */
 function comparison(shown: DrillReport, all: readonly DrillReport[], now: number, act: PageActions): Child {
   const most = Math.max(1, ...all.map(({ felt }) => longestWait(felt)));
-  const item = ({ at, felt, fault, victim }: DrillReport) => {
+  const item = (drill: DrillReport) => {
+    const { at, felt } = drill;
     const wait = longestWait(felt);
     const [day, time] = [dayOf(at), fullTime(at).slice(11, 16)];
     return el(
@@ -206,7 +208,7 @@ function comparison(shown: DrillReport, all: readonly DrillReport[], now: number
         },
         el('span', { class: 'dim' }, day === dayOf(now) ? t('Today') : day, ` ${time}`),
         el('span', { class: 'n' }, wait === 0 ? t('none') : duration(wait)),
-        el('span', {}, localize(FAULT_WORDS[fault].done(victim.name))),
+        el('span', {}, localize(faultDone(drill))),
         el('span', { class: 'track' }, el('i', { css: { transform: `scaleX(${wait / most})` } })),
       ),
     );

@@ -1,7 +1,6 @@
 import { formatCount, formatDuration } from '../format';
 import { type Text, text } from '../text';
-import { type DrillResult, failedWrites, longestWait, lostWrites } from './drill-result';
-import { FAULT_WORDS } from './plan-drill';
+import { type DrillResult, failedWrites, faultDone, longestWait, lostWrites } from './drill-result';
 
 /** One fact about two drills. */
 export type ComparedRow = readonly [name: Text, earlier: Text, later: Text];
@@ -43,7 +42,7 @@ export function compareDrills(earlier: DrillResult, later: DrillResult): DrillCo
   return {
     verdict: verdictOn(longestWait(later.felt) - longestWait(earlier.felt)),
     results: [
-      row(text('Fault'), ({ fault, victim }) => FAULT_WORDS[fault].done(victim.name)),
+      row(text('Fault'), faultDone),
       row(text('Longest wait'), waitOf),
       row(text('Lost writes'), (drill) => count(lostWrites(drill))),
       row(text('Failed writes'), (drill) => count(failedWrites(drill))),

@@ -3,7 +3,7 @@ import { isProgramImpact, type ProgramImpact } from '../programs/program-impact'
 import { isText, type Text, text } from '../text';
 import { userAction } from '../user-actions';
 import { type DrillSettings, isDrillSettings } from './drill-settings';
-import { type DrillPlan, FAULT_WORDS, FAULTS, type Fault } from './plan-drill';
+import { type DrillPlan, FAULTS, type Fault, faultWords } from './plan-drill';
 
 /** A period in which none of a client's writes were acknowledged. */
 export interface Outage {
@@ -65,6 +65,8 @@ export interface ClientImpact {
 }
 
 export interface DrillResult extends Pick<DrillPlan, 'shape' | 'fault' | 'victim' | 'rescue'> {
+  /** Set if the node was paused because it could not be disconnected alone. */
+  readonly pausesInstead?: boolean;
   /** When the fault began, ms since 1970. */
   readonly at: number;
   /** How long the fault lasted, ms. */
@@ -106,14 +108,18 @@ export const lostWrites = ({ felt }: Pick<DrillResult, 'felt'>): number | undefi
 export const failedWrites = ({ felt }: DrillResult): number =>
   felt.flatMap(({ writes }) => writes.failed).reduce((sum, count) => sum + count, 0);
 
+/** What happened to the node, as the start of a sentence. */
+export const faultDone = (drill: DrillResult): Text => faultWords(drill).done(drill.victim.name);
+
 /** Sums up a drill in one sentence. */
-export function drillOutcome({ fault, victim, felt }: DrillResult): Text {
+export function drillOutcome(drill: DrillResult): Text {
+  const { felt } = drill;
   const wait = longestWait(felt);
   const waited =
     wait === 0
       ? text('clients were not affected')
       : text('clients could not write for {0}', formatDuration(wait));
-  return text('{0}: {1}, {2}.', FAULT_WORDS[fault].done(victim.name), waited, lossWords(felt));
+  return text('{0}: {1}, {2}.', faultDone(drill), waited, lossWords(felt));
 }
 
 /** Sums up a drill's effect on clients, as a headline. */

@@ -122,6 +122,18 @@ export const FAULT_WORDS: Readonly<Record<Fault, FaultWords>> = {
   },
 };
 
+const PAUSED_REPEATEDLY: FaultWords = {
+  ...FAULT_WORDS.freeze,
+  begin: (node) => text('Freezing {0} again and again', node),
+  done: (node) => text('{0} was frozen again and again', node),
+};
+
+/** Describes what a drill really does: a node that shares its network is paused instead of disconnected. */
+export function faultWords(drill: { readonly fault: Fault; readonly pausesInstead?: boolean }): FaultWords {
+  if (!drill.pausesInstead) return FAULT_WORDS[drill.fault];
+  return drill.fault === 'flaky' ? PAUSED_REPEATEDLY : FAULT_WORDS.freeze;
+}
+
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {
   readonly shape: Shape;
@@ -345,12 +357,13 @@ function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeS
 
 function stepsOf({
   fault,
+  pausesInstead,
   victim,
   written,
   rescue: recovery,
   atMostMs,
 }: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
-  const { begin, end } = FAULT_WORDS[fault];
+  const { begin, end } = faultWords({ fault, pausesInstead });
   const names = written.map((ref) => ref.name).join(', ');
   const until =
     recovery.kind === 'failover'

@@ -14,8 +14,8 @@ import { DRILL_KEY, type DrillRecord } from '../../domain/drill/interrupted-dril
 import {
   type DrillPlan,
   disconnects,
-  FAULT_WORDS,
   type Fault,
+  faultWords,
   planDrill,
 } from '../../domain/drill/plan-drill';
 import { type NodeRef, nodeByRef } from '../../domain/failover/failover-plan';
@@ -119,9 +119,16 @@ export async function drill(
     const trouble = await waitForRecovery(monitor, topology, clients, work);
     const impacts = await programs.settled(at, work.signal, work.report);
     work.step(text('Checking the written keys'));
-    const { shape, victim, rescue } = plan;
+    const { shape, victim, rescue, pausesInstead } = plan;
     const result = { shape, fault, victim, rescue, at, lastedMs, ...(await clients.end(from)), trouble };
-    return { ...result, events, programs: impacts, settings, remarks };
+    return {
+      ...result,
+      events,
+      programs: impacts,
+      settings,
+      remarks,
+      ...(pausesInstead && { pausesInstead }),
+    };
   } catch (error) {
     isBroken = error instanceof StillBroken;
     throw error;
@@ -145,7 +152,7 @@ async function breakNode(
   witness: FaultWitness,
   work: DrillWork,
 ) {
-  const { begin, end } = FAULT_WORDS[plan.fault];
+  const { begin, end } = faultWords(plan);
   const at = Date.now();
   const from = performance.now();
   const events: Occurrence[] = [];

@@ -11,7 +11,7 @@ import {
 import { TopologyBusy } from '../../../src/app/topology-locks';
 import { processLimit } from '../../../src/docker/containers';
 import { LABEL } from '../../../src/docker/labels';
-import { type DrillResult, longestWait } from '../../../src/domain/drill/drill-result';
+import { type DrillResult, drillOutcome, longestWait } from '../../../src/domain/drill/drill-result';
 import { disconnects, type Fault } from '../../../src/domain/drill/plan-drill';
 import { Cancelled } from '../../../src/domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
@@ -198,6 +198,8 @@ test('a node that shares its network is paused instead of disconnected, and the 
   expect(cutOff.masterAfter).toBe(
     t.nodes.find(({ id, intended }) => id !== master.id && intended !== 'sentinel')?.name,
   );
+  expect(render(drillOutcome(flaky))).toContain('was frozen again and again:');
+  expect(render(drillOutcome(cutOff))).toContain(`${master.name} was frozen:`);
   for (const { remarks = [] } of [flaky, cutOff])
     expect(remarks.map((remark) => render(remark))).toEqual([
       expect.stringContaining('paused instead of disconnected'),

@@ -30,7 +30,7 @@ const work: OperationContext = { signal: new AbortController().signal, step() {}
 
 /**
  * A handover by us and by the server's plain command, a client writing throughout, every acknowledged key looked up.
- * Images may be named: `npm run bench -- handover valkey/valkey:9.1`.
+ * Images may be named: `npm run bench -- failover valkey/valkey:9.1`.
  */
 export async function run(say: Say): Promise<BenchResult> {
   const monitor = new EngineMonitor({

@@ -28,6 +28,9 @@ export interface Reading {
 /** Readings that are closer together are too noisy, and those further apart say nothing about the present. ms */
 const INTERVAL_MS = { shortest: 500, longest: 65_000 };
 
+/** A sentinel queues up to this many commands while it connects (SENTINEL_MAX_PENDING_COMMANDS). */
+const SENTINEL_BACKLOG = 100;
+
 /** Takes out the calls that we or other nodes make at a known average rate, but not evenly. */
 class Allowance {
   #left = Number.POSITIVE_INFINITY;
@@ -45,6 +48,8 @@ export class CommandRate {
   readonly #pings = new Allowance();
   readonly #hellos = new Allowance();
   readonly #probes = new Allowance();
+  /** How many sentinels connected in the previous interval. */
+  #joined = 0;
   #last: Reading | undefined;
   #rate: number | undefined;
 
@@ -65,13 +70,17 @@ export class CommandRate {
     // A master that was just promoted has received commands as a replica.
     const replicated = now.replicated ?? last.replicated;
     const connected = growth(last.accepted, now.accepted);
+    const joined = Math.max(0, now.sentinels - last.sentinels);
+    // Connections are listed after the counters are read, so a backlog may show one reading later.
+    const backlog = (joined + this.#joined) * SENTINEL_BACKLOG;
+    this.#joined = joined;
     let sum = 0;
     for (const [name, total] of now.calls) {
       if (replicated?.has(name)) continue;
       const calls = growth(last.calls.get(name) ?? 0, total);
       if (name === 'publish') {
         // Each sentinel announces itself every two seconds.
-        sum += this.#hellos.excess(calls, (sentinels * seconds) / 2, sentinels * 2);
+        sum += this.#hellos.excess(calls, (sentinels * seconds) / 2 + backlog, sentinels * 2);
       } else if (name === 'pfcount') {
         // Diagnosis sends one over a new connection, to find out whether writes are paused.
         sum += this.#probes.excess(calls, Math.min(connected, 2), 2);

@@ -52,3 +52,15 @@ test('the rate survives CONFIG RESETSTAT', async () => {
   await poll(0, { get: 5000 });
   expect((await poll(1, { get: 30 })).opsPerSecond).toBe(30);
 });
+
+test.each([1, 2])(
+  'what sentinels had queued for a stopped node is not counted in reading %i',
+  async (arrival) => {
+    const { ask, poll } = masterWith(LIST);
+    ask.mockResolvedValueOnce([LIST.slice(0, LIST.indexOf('\n'))]);
+    await poll(0, {}, 1);
+    for (const second of [1, 2])
+      expect((await poll(second, { publish: second < arrival ? 0 : 97 })).opsPerSecond).toBe(0);
+    expect((await poll(3, { publish: 197 })).opsPerSecond).toBeGreaterThan(90);
+  },
+);

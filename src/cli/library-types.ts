@@ -18,9 +18,9 @@ export interface TopologyOptions {
   readonly replicas?: number;
   readonly sentinels?: number;
   /** The name under which the sentinels know the master, such as `mymaster`; that of the topology if omitted. */
-  readonly masterName?: string;
+  readonly masterName?: string | undefined;
   /** Whether sentinels and cluster nodes announce published ports or the addresses of their containers. */
-  readonly clients?: 'host' | 'containers';
+  readonly clients?: 'host' | 'containers' | (string & {}) | undefined;
   readonly masters?: number;
   /** Replicas of each master of a cluster. */
   readonly replicasPerMaster?: number;
@@ -38,7 +38,7 @@ export interface TopologyOptions {
   /** Lines for the configuration file of every data node. */
   readonly extraConfig?: readonly string[];
   /** RDB files, or folders of them, whose data it starts with. Relative to the working directory. */
-  readonly seed?: string | readonly string[];
+  readonly seed?: string | readonly string[] | undefined;
   /**
    * A Docker context, the address of an engine, `built-in`, or `swarm:` and a context, for all machines of a Docker
    * Swarm; if omitted, the engine that `docker` uses.

@@ -1,5 +1,5 @@
 import { type DrillReport, drillOutcome, longestWait, lostWrites } from '../domain/drill/drill-result';
-import { formatCount, formatDuration } from '../domain/format';
+import { exactDuration, formatCount } from '../domain/format';
 import { say } from './output';
 
 interface Limits {
@@ -28,8 +28,8 @@ export function expectationsOf(report: DrillReport, { maxOutage, maxLost }: Limi
       ? []
       : [
           {
-            what: `Clients wait for ${formatDuration(maxOutage)} at most`,
-            failure: outage > maxOutage ? `they waited for ${formatDuration(outage)}` : undefined,
+            what: `Clients wait for ${exactDuration(maxOutage)} at most`,
+            failure: outage > maxOutage ? `they waited for ${exactDuration(outage)}` : undefined,
           },
         ]),
     ...(maxLost === undefined

@@ -6,6 +6,7 @@ import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
 import { text } from '../domain/text';
 import { createApplication } from './application';
+import { LONGEST_TIMER_MS } from './options';
 import { Output } from './output';
 import { type PasswordOptions, readLogin } from './password';
 
@@ -88,7 +89,8 @@ export async function perform(
         if (performance.now() - at > SAME_CTRL_C_MS) process.exit(128 + constants.signals.SIGINT);
       });
     });
-  const deadline = options.timeout === undefined ? undefined : AbortSignal.timeout(options.timeout);
+  const { timeout = Number.POSITIVE_INFINITY } = options;
+  const deadline = timeout > LONGEST_TIMER_MS ? undefined : AbortSignal.timeout(timeout);
   const signal = deadline ? AbortSignal.any([interrupted.signal, deadline]) : interrupted.signal;
   try {
     const login = await unlessCancelled(readLogin(options), signal);

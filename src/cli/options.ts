@@ -1,11 +1,17 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
+/** A timer that is set to more fires at once. About 25 days, in ms. */
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
 export const duration = (given: string): number => {
   const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(given) ?? [];
   if (number === undefined) throw new InvalidArgumentError('Use a number and a unit, such as 90s or 10m.');
-  return Math.round(
+  const ms = Math.round(
     Number(number) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'],
   );
+  if (!Number.isFinite(ms))
+    throw new InvalidArgumentError('This is too long. For no limit, omit the option.');
+  return ms;
 };
 
 export const whole = (given: string): number => {

@@ -26,6 +26,14 @@ export function formatDuration(ms: number): string {
   return min < 90 ? `${Math.round(min)} min` : `${Math.round(min / 60)} h`;
 }
 
+/** Like {@link formatDuration}, but never rounded: for limits, and for what is compared with them. */
+export function exactDuration(ms: number): string {
+  const short = formatDuration(ms);
+  const [amount, unit = ''] = short.split(' ');
+  const unitMs = { s: 1000, min: 60_000, h: 3_600_000 }[unit] ?? 1;
+  return Math.round(Number(amount) * unitMs) === ms ? short : `${ms / 1000} s`;
+}
+
 /** A container id shortened as the docker CLI does. */
 export function shortId(id: string): string {
   return id.slice(0, 12);

@@ -11,7 +11,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { DEFAULT_TRAFFIC, SAMPLE_PREFIX } from '../../domain/traffic/sample-traffic';
 import { exitCodeAfter, FAILED, type Invocation, isAgreed, OK } from '../invocation';
-import { changingCommand, duration } from '../options';
+import { changingCommand, duration, LONGEST_TIMER_MS } from '../options';
 import { say } from '../output';
 import { showPlans } from '../plans';
 import { performOn } from '../topologies';
@@ -26,9 +26,6 @@ interface TrafficOptions {
 }
 
 const PROGRESS_MS = 1000;
-
-/** Node runs a longer timer at once. ms */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 function parseRate(given: string): number {
   const problem = rateProblem(Number(given));

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectationsOf, junitReport } from '../../../src/cli/drill-expectations';
+import { duration } from '../../../src/cli/options';
 import type { ClientImpact, DrillReport } from '../../../src/domain/drill/drill-result';
 import { text } from '../../../src/domain/text';
 
@@ -52,4 +53,26 @@ test('the JUnit report is well-formed whatever servers say', () => {
   const xml = junitReport('shop', report, expectationsOf(report, {}));
   expect(xml).toContain('<testsuites tests="1" failures="1">');
   expect(xml).toContain('<failure message="a &#60;b&#62; &#38; &#34;c&#34; "/>');
+});
+
+test.each([
+  ['0', '0 ms'],
+  ['1250ms', '1.25 s'],
+  ['5s', '5.0 s'],
+  ['10.5s', '10.5 s'],
+  ['90s', '90 s'],
+  ['2m', '2 min'],
+  ['100m', '6000 s'],
+  ['1000h', '1000 h'],
+])('the limit %s is stated exactly', (given, stated) => {
+  const [, outage] = expectationsOf(drill([impact(0, 0)]), { maxOutage: duration(given) });
+  expect(outage?.what).toBe(`Clients wait for ${stated} at most`);
+});
+
+test('a wait that exceeds the limit is not rounded down to it', () => {
+  expect(failures(drill([impact(15_200, 0)]), { maxOutage: 15_000 })[1]).toBe('they waited for 15.2 s');
+});
+
+test.each(['1e99', '-1', '', '9'.repeat(400)])('"%s" is refused as a duration', (given) => {
+  expect(() => duration(given)).toThrow(/^[^\n]+$/);
 });

@@ -5,11 +5,18 @@
 const ADMINISTRATION =
   /^(?:info|role|time|auth|hello|select|quit|asking|subscribe|client|command|config|acl|module|memory|latency|slowlog|cluster|replconf|p?sync|replicaof|slaveof|failover|migrate|restore-asking)(?:\||$)/;
 
+/**
+ * Commands by which modules pass on parts of a program's command, or find each other. Servers count the program's own
+ * command as well.
+ */
+const BETWEEN_MODULES =
+  /^(?:_ft\.|search\.cluster|timeseries\.(?:hello|innercommunication|clusterset|refreshcluster))/i;
+
 /** How often a server has run each command that programs use, from the reply to `INFO commandstats`. */
 export function programCalls(reply: string): Map<string, number> {
   const calls = new Map<string, number>();
   for (const [, name = '', count] of reply.matchAll(/^cmdstat_([^:]+):calls=(\d+)/gm))
-    if (!ADMINISTRATION.test(name)) calls.set(name, Number(count));
+    if (!ADMINISTRATION.test(name) && !BETWEEN_MODULES.test(name)) calls.set(name, Number(count));
   return calls;
 }
 

@@ -14,8 +14,11 @@ export interface ListedClient {
   readonly user: string;
   /** Where it comes from, without the port. Behind a published port, this is the gateway of the Docker network. */
   readonly host: string;
-  /** `replica` and `master` are links between servers; `monitor` is a connection that sent MONITOR. */
-  readonly kind: 'normal' | 'subscriber' | 'replica' | 'master' | 'monitor';
+  /**
+   * `replica` and `master` are links between servers; `module` is one between their modules, such as that for search;
+   * `monitor` is a connection that sent MONITOR.
+   */
+  readonly kind: 'normal' | 'subscriber' | 'replica' | 'master' | 'module' | 'monitor';
   /** Whether it waits in a command such as BLPOP. */
   readonly blocked: boolean;
   /** The last command, such as `get` or `client|list`. */
@@ -51,7 +54,7 @@ export function parseClientList(reply: string): ListedClient[] {
       library: [of('lib-name'), of('lib-ver')].filter(Boolean).join(' '),
       user: of('user'),
       host: address.slice(0, address.lastIndexOf(':')),
-      kind: kindOf(flags),
+      kind: kindOf(flags, of('user')),
       blocked: flags.includes('b'),
       command: of('cmd'),
       ageSeconds: Number(of('age')),
@@ -70,6 +73,7 @@ export const isInternal = ({ name, kind, command }: ListedClient): boolean =>
   /^sentinel-[\da-f]+-/.test(name) ||
   kind === 'master' ||
   kind === 'replica' ||
+  kind === 'module' ||
   SERVER_LINK.test(command);
 
 /** Our own connections and those of sentinels look like this until they have set their name. */
@@ -77,10 +81,12 @@ export const isUndecided = ({ name, ageSeconds, command }: ListedClient): boolea
   name === '' && ageSeconds < 3 && /^(?:NULL|ping|auth)$/.test(command);
 
 /** The flags are documented at redis.io/commands/client-list. */
-function kindOf(flags: string): ListedClient['kind'] {
+function kindOf(flags: string, user: string): ListedClient['kind'] {
   if (flags.includes('O')) return 'monitor';
   if (flags.includes('S')) return 'replica';
   if (flags.includes('M')) return 'master';
+  // Valkey sets the same flag for a tool that imports data.
+  if (flags.includes('I') && user === '(superuser)') return 'module';
   return flags.includes('P') ? 'subscriber' : 'normal';
 }
 

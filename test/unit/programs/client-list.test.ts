@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { commandCounts, parseClientList, refusalCounts } from '../../../src/domain/parse/client-list';
+import { programCalls } from '../../../src/domain/command-rate';
+import {
+  commandCounts,
+  isInternal,
+  parseClientList,
+  refusalCounts,
+} from '../../../src/domain/parse/client-list';
 import { parseInfo } from '../../../src/domain/parse/info';
 
 /** From Redis 8.6, Valkey 9.1 and Redis 7.0, shortened. */
@@ -36,6 +42,16 @@ test('connections over which ioredis follows a cluster belong to the program', (
   const line = (name: string) => `id=1 addr=1.2.3.4:5 name=${name} flags=N cmd=cluster|slots`;
   const names = ['ioredis-cluster(refresher):api', 'ioredis-cluster(subscriber)', 'api'];
   expect(parseClientList(names.map(line).join('\n')).map(({ name }) => name)).toEqual(['api', '', 'api']);
+});
+
+test('connections between modules are no programs, and their commands are not counted', () => {
+  const line = (user: string) => `id=1 addr=1.2.3.4:5 name= age=9 flags=I cmd=_FT.SEARCH user=${user}`;
+  expect(parseClientList(['(superuser)', 'importer'].map(line).join('\n')).map(isInternal)).toEqual([
+    true,
+    false,
+  ]);
+  const stats = ['FT.SEARCH', '_FT.SEARCH', 'timeseries.HELLO'].map((name) => `cmdstat_${name}:calls=7`);
+  expect([...programCalls(stats.join('\r\n'))]).toEqual([['FT.SEARCH', 7]]);
 });
 
 describe('INFO', () => {

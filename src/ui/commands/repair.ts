@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { env, type MessageItem, window, workspace } from 'vscode';
+import { diagnoseTopology } from '../../app/diagnose';
 import { applyRepair, planRepair, type RepairResult, shownSteps, verifyTopology } from '../../app/repair';
 import { verifyDocument } from '../../app/reports/operation-reports';
 import { diagnosticsReport } from '../../domain/diagnostics-report';
@@ -22,7 +23,7 @@ import { askingAboutLoss } from './accept-loss';
 import { confirmPlan } from './confirm';
 import { inform, offerCommand } from './inform';
 import { pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
+import { withNotificationProgress, withViewProgress } from './progress';
 import { quickPick } from './quick-pick';
 
 /**
@@ -77,18 +78,16 @@ export async function mayWrite({ name, shape }: TopologySnapshot): Promise<boole
 export const copyDiagnosis: Command = async (from, args) => {
   const which = text('Select a topology to copy its diagnostics');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'showable');
-  const { monitor, diagnostics, version } = context;
+  const { monitor, log, version } = context;
   await monitor.askAll(chosen.id);
-  const found = await diagnostics.examine(chosen.id);
-  const topology = diagnostics.examined(chosen.id);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const { topology, findings } = await withViewProgress(log, () => diagnoseTopology(context, chosen.id));
   const { engine } = monitor.store;
   const at = {
     now: monitor.now(),
     engine: engine.kind === 'ready' ? `Docker ${engine.version} (${engine.name})` : '',
     extension: version,
   };
-  await env.clipboard.writeText(diagnosticsReport(topology, found, at, translate));
+  await env.clipboard.writeText(diagnosticsReport(topology, findings, at, translate));
   window.setStatusBarMessage(t('Copied the diagnostics of {0}', topology.name), 3000);
 };
 

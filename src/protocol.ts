@@ -1,4 +1,4 @@
-import { FAULTS, type Fault } from './domain/drill/plan-drill';
+import { FAULTS, type Fault } from './domain/drill/faults';
 import type { Finding } from './domain/findings/rule';
 import type { OutagePeriod } from './domain/history/outage-log';
 import type { HistoryData } from './domain/history/replication-history';

@@ -1,11 +1,12 @@
 import { baselineFor } from '../domain/drill/compare-drills';
 import { type DrillReport, drillOutcome, longestWait } from '../domain/drill/drill-result';
 import type { DrillPlan } from '../domain/drill/plan-drill';
-import type { TopologySnapshot } from '../domain/snapshot';
-import { text } from '../domain/text';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import { type Text, text } from '../domain/text';
 import { eventsSince, MOST_ENTRIES } from '../domain/timeline/timeline';
 import { type DrillWork, drill } from '../operations/drill/run-drill';
 import type { Application } from './application';
+import { sharedContainerWarnings } from './node-consequences';
 import type { Document } from './reports/document';
 import { comparisonDocument } from './reports/operation-reports';
 import { runOperation } from './run-operation';
@@ -15,6 +16,12 @@ export { undoInterruptedDrill } from './interrupted-drills';
 
 /** The most events kept in a report. More add nothing: a cluster that does not recover keeps repeating itself. */
 const MOST_EVENTS = 100;
+
+/** Names the other servers that a fault hits, because they run in the same container. */
+export const bystanderWarnings = (monitor: Application['monitor'], victim: NodeSnapshot): Text[] =>
+  sharedContainerWarnings(monitor, [victim], (container, servers) =>
+    text('This affects all servers in {0}: {1}', container, servers),
+  );
 
 /** Runs a drill and records it in the timeline, which keeps the report. @throws Failure, Cancelled */
 export async function runDrill(

@@ -1,4 +1,4 @@
-import { FAULTS, type Fault } from '../domain/drill/plan-drill';
+import { FAULTS, type Fault } from '../domain/drill/faults';
 import { Failure } from '../domain/failure';
 import { text } from '../domain/text';
 

@@ -46,7 +46,7 @@ export async function consequencesOf(
 }
 
 /** Describes the effect on all servers of a container, which are listed. */
-export type DescribeShared = (container: string, servers: string) => Text;
+type DescribeShared = (container: string, servers: string) => Text;
 
 /** One warning for each container of these nodes that also holds other servers. */
 export function sharedContainerWarnings(

@@ -2,7 +2,7 @@ import type { DrillReport } from '../../domain/drill/drill-result';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { Application } from '../application';
-import { planPossibleDrill, runDrill } from '../drill';
+import { bystanderWarnings, planPossibleDrill, runDrill } from '../drill';
 import { faultNamed } from '../fault-names';
 import { selectNode } from '../select-node';
 import type { Proposal } from './proposal';
@@ -24,7 +24,7 @@ export async function proposeDrill(
   const plan = await planPossibleDrill(app.monitor, topology, victim, faultNamed(fault));
   return {
     title: text('Start a failure drill on {0}? Everyone who uses it will be affected.', topology.name),
-    remarks: [plan.rescue.expect],
+    remarks: [...bystanderWarnings(app.monitor, victim), plan.rescue.expect],
     lines: plan.steps,
     run: (operation) => runDrill(app, topology, plan, { ...operation, report: operation.step }),
   };

@@ -3,7 +3,8 @@ import { isProgramImpact, type ProgramImpact } from '../programs/program-impact'
 import { isText, type Text, text } from '../text';
 import { userAction } from '../user-actions';
 import { type DrillSettings, isDrillSettings } from './drill-settings';
-import { type DrillPlan, FAULTS, type Fault, faultWords } from './plan-drill';
+import { FAULTS, type Fault, faultWords } from './faults';
+import type { DrillPlan } from './plan-drill';
 
 /** A period in which none of a client's writes were acknowledged. */
 export interface Outage {

@@ -1,6 +1,6 @@
 import type { Persistence } from '../spec';
 import { DRILL_SETTINGS, type DrillSettings, isDrillSettings } from './drill-settings';
-import { FAULTS, type Fault } from './plan-drill';
+import { FAULTS, type Fault } from './faults';
 
 /** What a drill does to a node, recorded so that it can be undone. */
 export interface DrillRecord {

@@ -1,4 +1,4 @@
-import type { Fault } from '../../domain/drill/plan-drill';
+import type { Fault } from '../../domain/drill/faults';
 import { errorMessage, isAggregate } from '../../domain/failure';
 import { NoRoute } from '../../redis/dial';
 import { ConnectionLost, NoReply, ServerError } from '../../redis/reply';

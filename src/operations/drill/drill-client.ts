@@ -5,7 +5,7 @@ import {
   type WriteCounts,
   type WriteError,
 } from '../../domain/drill/drill-result';
-import type { Fault } from '../../domain/drill/plan-drill';
+import type { Fault } from '../../domain/drill/faults';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { monitoredName } from '../../domain/node-health';

@@ -1,4 +1,5 @@
-import { type DrillPlan, disconnects, type Fault } from '../../domain/drill/plan-drill';
+import { disconnects, type Fault } from '../../domain/drill/faults';
+import type { DrillPlan } from '../../domain/drill/plan-drill';
 import { errorMessage, Failure } from '../../domain/failure';
 import { parseInfo } from '../../domain/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';

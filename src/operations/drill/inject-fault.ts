@@ -9,8 +9,9 @@ import {
 import { attachedNetworks, disconnectNetworks, reconnectNetworks } from '../../docker/networks';
 import { startServer } from '../../docker/start-server';
 import { pickSettings } from '../../domain/drill/drill-settings';
+import { disconnects } from '../../domain/drill/faults';
 import type { DrillRecord, MemorySettings, SaveSettings } from '../../domain/drill/interrupted-drill';
-import { type DrillPlan, disconnects } from '../../domain/drill/plan-drill';
+import type { DrillPlan } from '../../domain/drill/plan-drill';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { Failure } from '../../domain/failure';
 import { NEVER, type OperationContext } from '../../domain/operation-context';

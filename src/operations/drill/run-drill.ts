@@ -10,14 +10,9 @@ import {
   type DrillReport,
   type Occurrence,
 } from '../../domain/drill/drill-result';
+import { disconnects, type Fault, faultWords } from '../../domain/drill/faults';
 import { DRILL_KEY, type DrillRecord } from '../../domain/drill/interrupted-drill';
-import {
-  type DrillPlan,
-  disconnects,
-  type Fault,
-  faultWords,
-  planDrill,
-} from '../../domain/drill/plan-drill';
+import { type DrillPlan, planDrill } from '../../domain/drill/plan-drill';
 import { type NodeRef, nodeByRef } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { formatDuration, shortContainerId } from '../../domain/format';

@@ -1,6 +1,6 @@
 import { window } from 'vscode';
 import type { ChosenNode, NodeActionName, RestartOptions } from '../../app/node-actions';
-import { consequencesOf, type DescribeShared, sharedContainerWarnings } from '../../app/node-consequences';
+import { consequencesOf } from '../../app/node-consequences';
 import { type FailoverStep, stepLines } from '../../domain/failover/failover-plan';
 import { Cancelled } from '../../domain/failure';
 import type { Text } from '../../domain/text';
@@ -45,17 +45,8 @@ export async function confirmNodeAction(
 export const confirmStop = (monitor: EngineMonitor, chosen: readonly ChosenNode[]): Promise<unknown> =>
   confirmNodeAction(monitor, 'stop', chosen);
 
-/** Asks for confirmation if a fault also affects servers that were not chosen. @throws Cancelled */
-export function confirmSharedContainers(
-  monitor: EngineMonitor,
-  chosen: readonly ChosenNode[],
-  describe: DescribeShared,
-): Promise<void> {
-  const nodes = chosen.map(({ node }) => node);
-  return confirmWarnings(sharedContainerWarnings(monitor, nodes, describe));
-}
-
-async function confirmWarnings(warnings: readonly Text[]): Promise<void> {
+/** Asks for confirmation if there are warnings. @throws Cancelled */
+export async function confirmWarnings(warnings: readonly Text[]): Promise<void> {
   if (warnings.length === 0) return;
   const yes = t('Continue');
   const answer = await window.showWarningMessage(warnings.map(localize).join('\n'), { modal: true }, yes);

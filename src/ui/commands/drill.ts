@@ -1,16 +1,11 @@
 import { env, Uri, window } from 'vscode';
-import { planPossibleDrill, runDrill, undoInterruptedDrill } from '../../app/drill';
+import { bystanderWarnings, planPossibleDrill, runDrill, undoInterruptedDrill } from '../../app/drill';
 import { type Document, markdownText } from '../../app/reports/document';
 import { drillDocument, programsDocument } from '../../app/reports/operation-reports';
 import { TopologyBusy } from '../../app/topology-locks';
 import { describeNode } from '../../domain/describe';
-import {
-  type DrillPlan,
-  FAULT_WORDS,
-  FAULTS,
-  type Fault,
-  possibleFaults,
-} from '../../domain/drill/plan-drill';
+import { FAULT_WORDS, FAULTS, type Fault } from '../../domain/drill/faults';
+import { type DrillPlan, possibleFaults } from '../../domain/drill/plan-drill';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -22,7 +17,7 @@ import type { Command, CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
 import { firstFolder, placeOf, writeChosenFile } from './chosen-files';
-import { confirmSharedContainers } from './confirm';
+import { confirmWarnings } from './confirm';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { pickUnlessSingle, quickPick } from './quick-pick';
@@ -37,9 +32,7 @@ export const drillCommand: Command = async (from, args) => {
   const node = topology.nodes.find((n) => n.id === id) ?? (await chooseVictim(topology));
   const fault = FAULTS.find((one) => one === wanted) ?? (await chooseFault(node, topology));
   const plan = await planPossibleDrill(monitor, topology, node, fault);
-  await confirmSharedContainers(monitor, [{ node, topology }], (container, servers) =>
-    text('This affects all servers in {0}: {1}', container, servers),
-  );
+  await confirmWarnings(bystanderWarnings(monitor, node));
   await confirm(topology, plan);
   const title = t('Failure drill on {0}', node.name);
   const drill = await withNotificationProgress(log, title, true, (operation, report) =>

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import type { Fault } from '../../../src/domain/drill/plan-drill';
+import type { Fault } from '../../../src/domain/drill/faults';
 import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';

@@ -12,7 +12,7 @@ import { TopologyBusy } from '../../../src/app/topology-locks';
 import { processLimit } from '../../../src/docker/containers';
 import { LABEL } from '../../../src/docker/labels';
 import { type DrillResult, drillOutcome, longestWait } from '../../../src/domain/drill/drill-result';
-import { disconnects, type Fault } from '../../../src/domain/drill/plan-drill';
+import { disconnects, type Fault } from '../../../src/domain/drill/faults';
 import { Cancelled } from '../../../src/domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../src/domain/spec';

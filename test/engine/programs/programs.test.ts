@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
 import { watchPrograms } from '../../../src/app/programs';
 import { killContainer } from '../../../src/docker/containers';
-import type { Fault } from '../../../src/domain/drill/plan-drill';
+import type { Fault } from '../../../src/domain/drill/faults';
 import { planFailover } from '../../../src/domain/failover/plan-failover';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
 import type { Spec } from '../../../src/domain/spec';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { Fault } from '../../../src/domain/drill/faults';
 import {
   type DrillPlan,
-  type Fault,
   planDrill as plan,
   possibleFaults,
   rescueOf,

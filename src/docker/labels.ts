@@ -38,6 +38,10 @@ export const LABEL = {
   addition: `${PREFIX}addition`,
   /** The process that created it. If that process has exited, it will not finish what it began. */
   creator: `${PREFIX}creator`,
+  /** On a node's volume: the settings that its container was created with, as JSON; not set before version 1.3.0. */
+  containerSettings: `${PREFIX}container-settings`,
+  /** On the volume that marks a restore or an import as unfinished (restore-records.ts), as JSON. */
+  restoring: `${PREFIX}restoring`,
   /** On a backup's volumes, which belong to no topology: its id, its name, and the name of its topology. */
   saved: `${PREFIX}saved`,
   savedName: `${PREFIX}saved-name`,

@@ -260,7 +260,7 @@ export async function reconnectNetworks(
   for (const [name, endpoint] of networks) await connectNetwork(engine, containerId, name, endpoint);
 }
 
-interface NetworkRow {
+export interface NetworkRow {
   readonly id: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -321,6 +321,13 @@ export function hostAddresses(subnet: string, gateway: string): (index: number) 
     }
     return fromNumber(address);
   };
+}
+
+/** Whether an IPv4 address belongs to a subnet. */
+export function isInSubnet(address: string, subnet: string): boolean {
+  const [base = '', prefix] = subnet.split('/');
+  const block = (one: string) => Math.floor((toNumber(one) ?? Number.NaN) / 2 ** (32 - Number(prefix)));
+  return block(address) === block(base);
 }
 
 /** The last eighth of an IPv4 subnet. */

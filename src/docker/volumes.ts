@@ -5,7 +5,7 @@ import { type Engine, request } from './engine';
 import { isNotFound } from './engine-errors';
 import { LABEL, readBackupLabel } from './labels';
 
-interface VolumeRow {
+export interface VolumeRow {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
 }

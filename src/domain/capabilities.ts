@@ -27,6 +27,12 @@ export function capabilities(node: NodeSnapshot): readonly Capability[] {
 export const isStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
   nodes.length > 0 && nodes.every((node) => capabilities(node).includes('startable'));
 
+/** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
+export const startableNodes = ({ nodes, missing }: TopologySnapshot): NodeSnapshot[] => [
+  ...nodes.filter((node) => missing?.holder || missing?.network || capabilities(node).includes('startable')),
+  ...(missing?.nodes ?? []),
+];
+
 /** What can be done to a node because it was discovered, not created here. Part of its row's context value. */
 export type FoundCapability =
   /** The user can ask to ignore its container. */
@@ -129,7 +135,6 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   const found: TopologyCapability[] = ['showable'];
   // Removing a discovered topology is up to whoever created it.
   if (topology.origin === 'created') found.push('removable');
-  // A `partial` topology can only be removed.
   if (topology.state === 'incomplete') found.push('finishable');
   if (topology.state === 'complete' && able.has('reachable')) found.push('verifiable', 'switchable');
   if (topology.spec && topology.spec.auth !== 'none') found.push('secret');
@@ -142,7 +147,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   }
   if (openSlots(topology).length > 0) found.push('unfinished');
   if (able.has('reachable')) found.push(...growthCapabilities(topology));
-  if (able.has('startable')) found.push('startableAll');
+  if (startableNodes(topology).length > 0) found.push('startableAll');
   if (able.has('stoppable')) found.push('stoppableAll');
   return found;
 }

@@ -238,9 +238,19 @@ export interface JoiningNode extends Omit<NodeSnapshot, 'answer'> {
 
 /**
  * `creating`: creation is running. `incomplete`: creation was interrupted but can still be finished. `partial`: some
- * containers were never created or are gone, so the topology can only be removed.
+ * containers were never created, or are gone, and those that are left do not show that its creation was finished.
  */
 export type TopologyState = 'complete' | 'incomplete' | 'partial' | 'creating';
+
+/** What was removed from a topology, for example by `docker system prune`, while the volumes of its nodes remained. */
+export interface MissingParts {
+  /** Nodes of which only the volume is left. Their containers are `absent`. */
+  readonly nodes: readonly NodeSnapshot[];
+  /** Its network is gone, or is no longer the one that its containers were connected to. */
+  readonly network: boolean;
+  /** The same for the container whose network the nodes share. */
+  readonly holder: boolean;
+}
 
 /** How far a learner has got with the exercise about a shape. */
 export interface ExerciseProgress {
@@ -265,6 +275,8 @@ export interface TopologySnapshot {
   readonly exercise?: ExerciseProgress | undefined;
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
+  /** Absent if nothing is missing. */
+  readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */
   readonly unseenMachines?: readonly string[];
   /** Nodes of additions that are running or were interrupted; absent if there are none. */

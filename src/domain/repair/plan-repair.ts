@@ -25,7 +25,7 @@ import { planRenewSentinelIds } from './sentinel-ids';
 import { planMonitorAnew, planResetSentinels, planSentinelSettings } from './sentinels';
 import type { KeyCounts } from './settle-slots';
 import { planCloseSlots, planSlotOwners, slotsRefusal } from './slots';
-import { planWake } from './start-nodes';
+import { planRebuild, planWake } from './start-nodes';
 
 /** Why a repair is not possible right now; undefined if it is. Called every second, so it does no work per slot. */
 export function repairRefusal(repair: Repair, snapshot: TopologySnapshot): NoRepair | undefined {
@@ -109,6 +109,8 @@ function planByKind(
       return planSentinelSettings(repair, snapshot);
     case 'repoint':
       return planRepoint(repair, snapshot);
+    case 'rebuild':
+      return planRebuild(repair, snapshot);
     case 'startNodes':
     case 'unpauseNodes':
       return planWake(repair, snapshot, outdated);

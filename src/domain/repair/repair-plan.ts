@@ -205,6 +205,13 @@ interface StartStep extends OnNode {
   readonly how: 'start' | 'unpause';
 }
 
+/** Creates the missing parts of a topology, and starts all its nodes. */
+interface RebuildStep extends OnNode {
+  readonly kind: 'rebuild';
+  /** The commands that would do the same, for display. */
+  readonly shown: readonly string[];
+}
+
 /** Restarts a sentinel without the id in its configuration file. */
 interface RenewSentinelIdStep extends OnNode {
   readonly kind: 'renewSentinelId';
@@ -220,6 +227,7 @@ export type RepairStep =
   | RecreateStep
   | JoinStep
   | RenewCertificatesStep
+  | RebuildStep
   | StartStep;
 
 /** Maximum number of arguments to show; the rest is only counted. */
@@ -247,6 +255,7 @@ export function shownStep(step: RepairStep): readonly string[] {
       ];
     case 'takeOver':
     case 'failOver':
+    case 'rebuild':
       return step.shown;
     case 'endMoves':
       return ['MIGRATE …', 'CLUSTER SETSLOT …'];

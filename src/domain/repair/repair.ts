@@ -62,6 +62,7 @@ export type Repair =
   | { readonly kind: 'publishPort'; readonly nodes: readonly string[] }
   | { readonly kind: 'joinNetwork'; readonly nodes: readonly string[]; readonly network: string }
   | { readonly kind: 'renewCertificates'; readonly nodes: readonly string[] }
+  | { readonly kind: 'rebuild' }
   | { readonly kind: 'startNodes'; readonly nodes: readonly string[] }
   | { readonly kind: 'unpauseNodes'; readonly nodes: readonly string[] };
 
@@ -149,6 +150,8 @@ export function repairText(repair: Repair, nodes: readonly NodeSnapshot[]): Text
       return text('Connect the container to the network of the other nodes.');
     case 'renewCertificates':
       return text('Issue new certificates for the nodes’ current addresses.');
+    case 'rebuild':
+      return text('Create what is missing around the volumes, and start all nodes.');
     case 'startNodes':
       return text('Start {0}.', namesOf(repair.nodes, nodes));
     case 'unpauseNodes':
@@ -229,6 +232,8 @@ export function repairedText(repair: Repair, changed: readonly string[]): Text {
       return text('Connected {0} to network {1}', who, repair.network);
     case 'renewCertificates':
       return text('Issued new certificates for {0}', who);
+    case 'rebuild':
+      return text('Created what was missing, and started the nodes');
     case 'startNodes':
       return text('Started {0}', who);
     case 'unpauseNodes':

@@ -1,3 +1,5 @@
+import { startableNodes } from '../capabilities';
+import { holderName } from '../create/shared-network';
 import { nodeByRef, nodeRef } from '../failover/failover-plan';
 import { failingOver, promotions, shardFor } from '../failover/plan-failover';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -35,6 +37,23 @@ export function planWake(
     [...demotions.flatMap(({ steps }) => steps), ...others.map((node) => wakeStep(node, how))],
     demotions.flatMap(({ givesUp }) => givesUp),
   );
+}
+
+/** Creates what was removed from a topology. Which node starts first is decided once their files can be read. */
+export function planRebuild(repair: Repair, snapshot: TopologySnapshot): Planned {
+  const { name, missing } = snapshot;
+  const nodes = startableNodes(snapshot);
+  const [first] = nodes;
+  if (!missing || !first) return noRepair(text('This problem no longer exists.'));
+  const shown = [
+    ...(missing.network ? [`docker network create ${name}`] : []),
+    ...(missing.holder ? [`docker create --name ${holderName(name)} …`] : []),
+    ...missing.nodes.map(
+      ({ container }) => `docker create --name ${container.name} --volume ${container.volumeName}:/data …`,
+    ),
+    `docker start ${nodes.map(({ container }) => container.name).join(' ')}`,
+  ];
+  return plan(repair, [{ kind: 'rebuild', what: text('Rebuilding {0}', name), node: nodeRef(first), shown }]);
 }
 
 const wakeStep = (node: NodeSnapshot, how: 'start' | 'unpause'): RepairStep => ({

@@ -2,6 +2,7 @@ import type { Engine } from '../../docker/engine';
 import { allowsFixedAddress } from '../../docker/helper-container';
 import { exitReport } from '../../docker/logs';
 import { connectNetwork } from '../../docker/networks';
+import { startableNodes } from '../../domain/capabilities';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { promotions, shardFor } from '../../domain/failover/plan-failover';
 import { Cancelled, Failure, throwIfCancelled } from '../../domain/failure';
@@ -32,6 +33,7 @@ import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
 import { explained } from '../node-handle';
 import { renewCertificate } from '../tls/topology-certificates';
+import { confirmStarted } from '../verify/node-states';
 import { NotYet, rest, waitUntil } from '../wait';
 import { recreateNode } from './recreate-node';
 import { renewSentinelId } from './renew-sentinel-id';
@@ -162,6 +164,12 @@ async function doStep(
       return renewCertificate(monitor, topology, step, operation);
     case 'renewSentinelId':
       return renewSentinelId(monitor, findNodeByName(topology, step.node.id), step.path, operation);
+    case 'rebuild': {
+      const ids = startableNodes(topology).map(({ id }) => id);
+      await startNodes(monitor, ids, operation);
+      await confirmStarted(monitor, ids, operation);
+      return;
+    }
     case 'start':
       await (step.how === 'start' ? startNodes : unpauseNodes)(monitor, [step.node.id], operation);
   }

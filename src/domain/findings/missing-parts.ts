@@ -1,0 +1,78 @@
+import { holderName } from '../create/shared-network';
+import { repairWith } from '../repair/repair';
+import type { MissingParts } from '../snapshot';
+import { joinTexts, type Text, text } from '../text';
+import { evidenceLine, type Rule, someNames } from './rule';
+
+/** What a topology has lost, in one sentence. */
+export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
+  const containers = [
+    ...nodes.map(({ container }) => container),
+    ...(holder ? [{ name: holderName(name) }] : []),
+  ];
+  const ofContainers =
+    containers.length === 1
+      ? text('The container {0} was removed', someNames(containers))
+      : text('{0} containers were removed: {1}', containers.length, someNames(containers));
+  const ofNetwork = text('The network {0} was removed', name);
+  if (containers.length === 0) return ofNetwork;
+  return (network && joinTexts([ofNetwork, ofContainers], '. ')) || ofContainers;
+}
+
+/** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
+const WITHOUT_A_NODE = [
+  'no-master',
+  'owner-away',
+  'lost-majority',
+  'leftovers',
+  'refuses-all',
+  'bare-master',
+  'no-replica',
+  'no-candidate',
+  'no-quorum',
+  'quorum-too-large',
+  'too-few-sentinels',
+  'too-few-good-replicas',
+  'too-few-masters',
+  'uneven-replicas',
+  'stale-replicas',
+  'stale-sentinels',
+  'unreachable-replica',
+  'sentinel-cannot-reach',
+  'ghost-failover',
+  'link-unexplained',
+  'link-refused',
+  'link-wrong-port',
+];
+
+const partsRemoved: Rule = {
+  id: 'parts-removed',
+  summary: 'Containers or the network were removed, but the volumes are still there',
+  severities: ['error', 'warning'],
+  repairs: ['rebuild'],
+  // While a node is added or removed, its volume is without a container for a moment.
+  afterMs: 3000,
+  find: ({ name, nodes, missing }) => {
+    if (!missing) return [];
+    const isDown = missing.network || missing.holder || nodes.length === 0;
+    return [
+      {
+        about: 'parts',
+        severity: isDown ? 'error' : 'warning',
+        what: describeMissing(name, missing),
+        why: text(
+          '“docker system prune” removes stopped containers and unused networks. What the nodes had saved is still in their volumes. To give up a node and its data instead, remove its volume.',
+        ),
+        nodes: [],
+        evidence: missing.nodes
+          .slice(0, 6)
+          .map((node) => evidenceLine(node, `volume ${node.container.volumeName}`)),
+        remedy: repairWith({ kind: 'rebuild' }),
+        explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? ['cut-off', 'exited'] : [])] }],
+      },
+    ];
+  },
+};
+
+/** These rules need no running node, and no container at all. */
+export const MISSING_PARTS: readonly Rule[] = [partsRemoved];

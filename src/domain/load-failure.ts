@@ -1,4 +1,5 @@
 import { Failure } from './failure';
+import { parseLog } from './logs/parse-log';
 import { type Text, text } from './text';
 
 /** What servers log when they cannot load a snapshot (rdb.c), the most specific first. */
@@ -19,20 +20,34 @@ const CAUSES: readonly (readonly [RegExp, Text])[] = [
   [/unexpected EOF|short read/i, text('The file is truncated or damaged.')],
 ];
 
+/** What every server warns of on some machines, and what modules say about themselves. */
+const BESIDE_THE_POINT =
+  /^WARNING|^Warning: no config file|^Server (started|initialized)|^<\w+> (?!.*(\b(failed|invalid|could not|cannot|can't)\b|error:))/i;
+
+const COMPLAINT = /error|can't|fatal|unknown|unresolved|invalid|wrong|fail|exiting|abort|not found|denied/i;
+
+/**
+ * Why a server exited while it started, in its own words. Only warnings count: the banners of modules are full of words
+ * such as `bf-error-rate` and `git sha: unknown`.
+ * @returns undefined if it did not complain, as when it was killed
+ */
+export function lastComplaint(output: string): string | undefined {
+  const warnings = parseLog(output)
+    .filter(({ level, message }) => level !== 'notice' && !BESIDE_THE_POINT.test(message))
+    .map(({ message }) => message);
+  return warnings.some((message) => COMPLAINT.test(message)) ? warnings.slice(-3).join('; ') : undefined;
+}
+
 /** Explains from a server's last output why it exited instead of loading a snapshot. */
 export function loadFailure(snapshot: string, image: string, output: string): Failure {
-  const lines = output
-    .split('\n')
-    .map((line) => line.replace(/^\d+:\w .*? [*#.-] /, '').trim())
-    .filter((line) => line !== '');
+  const lines = parseLog(output).map(({ message }) => message);
   const what = text('The data of {0} could not be loaded by the image {1}', snapshot, image);
   for (const [pattern, next] of CAUSES) {
     const why = lines.find((line) => pattern.test(line));
     if (why) return new Failure(what, { why, next });
   }
-  const errors = lines.filter((line) => /error|can't|fatal|unknown|invalid/i.test(line));
   return new Failure(what, {
-    why: (errors.length > 0 ? errors : lines).slice(-2).join('; '),
+    why: lastComplaint(output) ?? 'the server exited without a complaint',
     next: text('Check that the file is intact, and that the engine has enough memory to load it.'),
     remedies: ['showLog'],
   });

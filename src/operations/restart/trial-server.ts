@@ -6,7 +6,7 @@ import { inspectImage } from '../../docker/images';
 import { DATA_DIR } from '../../domain/create/plan-topology';
 import { TLS_FOLDER } from '../../domain/create/tls';
 import { Failure } from '../../domain/failure';
-import { loadFailure } from '../../domain/load-failure';
+import { lastComplaint, loadFailure } from '../../domain/load-failure';
 import { configWord, shellWord } from '../../domain/quoting';
 import { withChange } from '../../domain/restart/changed-config';
 import { TRIAL_DIR, trialConf, trialNodesConf } from '../../domain/restart/trial-config';
@@ -121,10 +121,9 @@ export const OVERRIDDEN: readonly string[] = ['loglevel', 'unixsocket', 'cluster
 
 function rejection({ node, image, snapshot }: Trial, output: string): Failure {
   const unloaded = loadFailure(node.name, image, output);
-  const badLine = /^>>> (.*)\n(.*)/m.exec(output);
-  const why = badLine ? `${badLine[1]}: ${badLine[2]}` : unloaded.why;
+  const { why } = unloaded;
   // Without a complaint, it was killed, which says nothing about its files.
-  if (!/error|can't|fatal|unknown|invalid|wrong|fail|exiting|abort/i.test(why ?? '') && !badLine)
+  if (lastComplaint(output) === undefined)
     return new Failure(text('The change could not be tried, so no node was changed'), {
       why,
       next: text(

@@ -1,0 +1,32 @@
+import { inspectContainer } from '../docker/containers';
+import type { Engine } from '../docker/engine';
+import { isNotFound } from '../docker/engine-errors';
+import { inspectImage } from '../docker/images';
+
+/** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
+export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): Promise<string | undefined> {
+  return inspectImage(engine, image, signal).then(
+    ({ id }) => id,
+    (error: unknown) => {
+      if (isNotFound(error)) return undefined;
+      throw error;
+    },
+  );
+}
+
+/**
+ * Names the image that a container runs: by its tag, or by its id once a pull has moved the tag. If the image itself was
+ * deleted by force, the tag is all that is left.
+ * @throws Failure, Cancelled
+ */
+export async function runningImage(
+  engine: Engine,
+  containerId: string,
+  signal?: AbortSignal,
+): Promise<string> {
+  const { Image: id, Config } = await inspectContainer(engine, containerId, signal);
+  const actual = await imageIdOf(engine, id, signal);
+  return actual === undefined || actual === (await imageIdOf(engine, Config.Image, signal))
+    ? Config.Image
+    : id;
+}

@@ -1,0 +1,62 @@
+import { posix } from 'node:path';
+import { putFiles, readBeginning } from '../docker/files';
+import { readLogTail } from '../docker/logs';
+import { EMPTY_SNAPSHOT, isLeftBySync } from '../domain/sync-snapshot';
+import { readStartup } from '../monitor/discovery/startup';
+import type { EngineMonitor } from '../monitor/engine-monitor';
+import { dumpFileOf, type SavingMaster, tidy } from './backup/consistent-save';
+import { SERVER_GID, SERVER_UID } from './create/inspect-image';
+import { settleAll } from './wait';
+
+/** A replica logs several lines a second while its master is away. */
+const LOG_LINES = 20_000;
+
+/**
+ * Runs before stopped nodes start. Masters and replicas synchronize through a snapshot even without persistence, and a
+ * server loads any snapshot that it finds: keys that were deleted since would be back.
+ * @throws Failure
+ */
+export async function discardSyncSnapshots(
+  monitor: EngineMonitor,
+  nodeIds: readonly string[],
+): Promise<void> {
+  const engine = await monitor.connect();
+  const discard = async (nodeId: string): Promise<void> => {
+    const { node, topology } = monitor.store.findNode(nodeId) ?? {};
+    if (topology?.origin !== 'created' || node?.container.state !== 'exited' || node.intended === 'sentinel')
+      return;
+    const { id } = node.container;
+    const { persistence, snapshotFile } = await readStartup(engine, id);
+    if (persistence !== 'none') return;
+    const beginning = await readBeginning(engine, id, snapshotFile);
+    if (!beginning || !isLeftBySync(beginning, await readLogTail(engine, id, LOG_LINES))) return;
+    // No file can be deleted in a stopped container.
+    const content = Buffer.from(EMPTY_SNAPSHOT, 'latin1');
+    const file = {
+      path: posix.basename(snapshotFile),
+      content,
+      mode: 0o600,
+      uid: SERVER_UID,
+      gid: SERVER_GID,
+    };
+    await putFiles(engine, id, posix.dirname(snapshotFile), [file]);
+  };
+  await settleAll(nodeIds.map(discard));
+}
+
+/**
+ * Deletes the snapshots of those running servers that write none on their own, so that they find no outdated one, whoever
+ * starts them next.
+ * @throws Failure, NoRoute, NoReply
+ */
+export async function removeUnkeptSnapshots(
+  monitor: EngineMonitor,
+  servers: readonly (SavingMaster & { readonly containerId: string })[],
+): Promise<void> {
+  const engine = await monitor.connect();
+  await settleAll(
+    servers.map(async (server) =>
+      tidy(engine, server.containerId, server, await dumpFileOf(server), monitor.log),
+    ),
+  );
+}

@@ -36,10 +36,11 @@ export async function followLogs(engine: Engine, id: string, options: LogOptions
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder(), plain: new TextDecoder() };
   const begun = { stdout: '', stderr: '', plain: '' };
   const demultiplexer = new Demultiplexer((source, piece) => {
-    const said = begun[source] + decoders[source].decode(piece, { stream: true });
+    // Only the new piece is searched: a long line comes in hundreds of them.
+    const said = decoders[source].decode(piece, { stream: true });
     const end = said.lastIndexOf('\n') + 1;
-    begun[source] = said.slice(end);
-    if (end > 0) options.onData(said.slice(0, end));
+    if (end > 0) options.onData(begun[source] + said.slice(0, end));
+    begun[source] = end > 0 ? said.slice(end) : begun[source] + said;
   });
   try {
     for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
@@ -66,12 +67,13 @@ export async function readLogTail(
     (abortSignal) => engine.docker.getContainer(id).logs({ ...asked, abortSignal }),
     { signal },
   );
-  let said = '';
+  // Decoded as a whole: the engine splits long lines, even within a character.
+  const pieces: Buffer[] = [];
   const demultiplexer = new Demultiplexer((_, piece) => {
-    said += piece.toString('utf8');
+    pieces.push(piece);
   });
   demultiplexer.write(Buffer.from(log));
-  return said;
+  return Buffer.concat(pieces).toString('utf8');
 }
 
 const LAST_LINES = 6;

@@ -1,7 +1,7 @@
 /**
  * The only place that decides what is secret and how it is hidden: for everything shown, copied, logged or sent to the
  * dashboard, and for what a spec may contain. mask.test.ts sends every form of a secret through every way out: add new
- * forms and new ways there.
+ * forms and new ways there. A log line can have megabytes, so all of this takes linear time.
  */
 
 export const MASK = '•••';
@@ -67,7 +67,8 @@ export function maskSecrets(text: string): string {
         [...line.matchAll(WORD)].map(([word]) => word),
         maskWord,
       );
-      return line.replace(WORD, () => masked.shift() ?? '');
+      let next = 0;
+      return line.replace(WORD, () => masked[next++] ?? '');
     })
     .join('\n');
 }
@@ -91,9 +92,31 @@ export const holdsPassword = (line: string): boolean =>
   !/^\s*rename-command\s/i.test(line) && maskSecrets(line) !== line;
 
 /** A word as shells and configuration files split it: up to the next unquoted space. */
-const WORD = /(?:[^\s"'=]*=)?(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')\S*|\S+/g;
+const WORD = /(?:[^\s"'=]*=)?(?:"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*')\S*|\S+/g;
 
-const QUOTED = /(["'])((?:\\.|(?!\1)[^\\])*)\1/g;
+/** What follows an opening quote, up to the closing one or as far as it can be read. */
+const AFTER_DOUBLE_QUOTE = /^[^"\\]*(?:\\.[^"\\]*)*/;
+
+const AFTER_SINGLE_QUOTE = /^[^'\\]*(?:\\.[^'\\]*)*/;
+
+/** Masks the secrets in those quoted parts of a word that consist of several words themselves. */
+function maskQuoted(word: string): string {
+  // If a quote is not closed, neither are the escaped ones after it. Trying each would take quadratic time.
+  const unclosedUntil = new Map<string, number>();
+  let masked = '';
+  let done = 0;
+  for (const { 0: quote, index } of word.matchAll(/["']/g)) {
+    if (index < Math.max(done, unclosedUntil.get(quote) ?? 0)) continue;
+    const [text = ''] =
+      (quote === '"' ? AFTER_DOUBLE_QUOTE : AFTER_SINGLE_QUOTE).exec(word.slice(index + 1)) ?? [];
+    const end = index + 1 + text.length;
+    if (word[end] === quote) {
+      masked += word.slice(done, index + 1) + (/\s/.test(text) ? maskSecrets(text) : text) + quote;
+      done = end + 1;
+    } else unclosedUntil.set(quote, end);
+  }
+  return masked + word.slice(done);
+}
 
 const unquoted = (word: string): string => /^(["'])(.*)\1[.,:;)]*$/s.exec(word)?.[2] ?? word;
 
@@ -101,6 +124,7 @@ const unquoted = (word: string): string => /^(["'])(.*)\1[.,:;)]*$/s.exec(word)?
 function maskWords(words: readonly string[], inside: (word: string) => string): string[] {
   const names = words.map(nameIn);
   const user = names.findIndex(({ name }) => name === 'user' || name === 'setuser');
+  const command = names.findIndex(({ name }) => TAKES_AUTH.test(name));
   /** Which of the words that follow are secret. */
   let ahead: readonly boolean[] = [];
   return words.map((word, i) => {
@@ -113,7 +137,7 @@ function maskWords(words: readonly string[], inside: (word: string) => string): 
     if (isSecret) return bare === '' ? word : MASK;
     // After `user NAME` come passwords and hashes to add or remove: `>x`, `#x`, `<x`, `!x`.
     if (user >= 0 && i > user + 1 && /^[><#!](?![=><]*$|…)/.test(bare)) return `${bare[0]}${MASK}`;
-    ahead = secretsAfter(names, i) ?? ahead;
+    ahead = secretsAfter(names, i, i === 0 || (command >= 0 && command < i)) ?? ahead;
     return inside(word);
   });
 }
@@ -133,8 +157,15 @@ function nameIn(word: string): Name {
   return { name, isOption: dashes !== '' || end === '":', inCapitals: name !== written };
 }
 
-/** Which of the words after this one are secret; undefined if this word says nothing about them. */
-function secretsAfter(names: readonly Name[], i: number): readonly boolean[] | undefined {
+/**
+ * Which of the words after this one are secret; undefined if this word says nothing about them.
+ * @param mayBeCommand whether the word is at a place where AUTH can be a command
+ */
+function secretsAfter(
+  names: readonly Name[],
+  i: number,
+  mayBeCommand: boolean,
+): readonly boolean[] | undefined {
   const { name = '', isOption = false, inCapitals = false } = names[i] ?? {};
   // `sentinel auth-pass NAME x` in a file, but `SENTINEL SET NAME auth-pass x` as a command, where NAME can be any
   // word.
@@ -148,8 +179,7 @@ function secretsAfter(names: readonly Name[], i: number): readonly boolean[] | u
     case 'auth2':
       // The AUTH command, with or without a user. In lower case it counts only where a command can be; elsewhere "auth"
       // is an ordinary word.
-      if (!isOption && (inCapitals || i === 0 || names.slice(0, i).some((n) => TAKES_AUTH.test(n.name))))
-        return [true, true];
+      if (!isOption && (inCapitals || mayBeCommand)) return [true, true];
   }
   return isSecretName(name) || (isOption && SECRET_OPTIONS.has(name)) ? [true] : undefined;
 }
@@ -159,14 +189,15 @@ const TAKES_AUTH = /^(?:hello|migrate|.*-cli)$/;
 /** Masks secrets within a word: assigned values, passwords in URLs, and secrets in quoted text. */
 function maskWord(word: string): string {
   if (!/[=:"']/.test(word)) return word;
+  return maskAssigned(word) ?? maskUrls(maskQuoted(word));
+}
+
+function maskUrls(word: string): string {
+  if (!word.includes('@')) return word;
   return (
-    maskAssigned(word) ??
     word
-      .replace(QUOTED, (whole, quote, text) =>
-        /\s/.test(text) ? `${quote}${maskSecrets(text)}${quote}` : whole,
-      )
       // In Redis URLs a lone word before the `@` is the password; in others it is the user.
-      .replace(/((?:redis|valkey)[\w+-]*:\/\/(?:[^\s:@/,]*:)?)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${MASK}`)
+      .replace(/((?:redis|valkey)[\w+-]{0,30}:\/\/(?:[^\s:@/,]*:)?)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${MASK}`)
       // scheme://user:password@host. Digits followed by a slash are a port, and what comes after is a path.
       .replace(/(\b[a-z][\w+.-]{0,30}:\/\/[^\s:@/,]*:)(?!\d+\/)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${MASK}`)
   );

@@ -14,7 +14,7 @@ export const MAX_LOG_LINES = 500;
 
 export const MAX_MESSAGE_LENGTH = 600;
 
-/** Longer lines are dropped: masking them is slow, and cutting them first could leave half a secret unrecognized. */
+/** Longer lines are dropped: no cause is that long, and cutting them first could leave half a secret unrecognized. */
 const MAX_LINE_LENGTH = 4000;
 
 /** Parses the end of what Redis, Valkey and the entry points of their images write. Accepts any text. */
@@ -66,8 +66,10 @@ function parseLine(line: string): LogEntry {
  * A server quotes the configuration line that it rejects. As that line is malformed, a password in it may follow a
  * misspelled name or be in the wrong place.
  */
-const maskRejectedLine = (message: string): string =>
-  message.replace(/^(>>> .*?(?:pas|auth|requ|secret|user|'master|'primary)\S*) .*$/i, `$1 ${MASK}'`);
+function maskRejectedLine(message: string): string {
+  const [start] = /^>>> .*?(?:pas|auth|requ|secret|user|'master|'primary)\S*/i.exec(message) ?? [];
+  return start === undefined || start === message ? message : `${start} ${MASK}'`;
+}
 
 const FILE_ERROR = /^\*\*\* (FATAL (?:CONFIG|AOF MANIFEST) FILE ERROR)/;
 

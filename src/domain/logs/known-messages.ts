@@ -68,7 +68,8 @@ const SNAPSHOT_MESSAGES: readonly KnownMessage[] = [
     ),
   },
   {
-    pattern: /RDB file contains .*module|Unknown command .* reading the append only file/i,
+    pattern:
+      /RDB file contains .*module|Unknown command .* reading the append only file|reading the append only file .*unknown command/i,
     cause: text('the data needs a module or command that it does not have'),
     advice: text('Use the same modules and renamed commands as the server that wrote the data.'),
   },
@@ -169,11 +170,17 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     ),
   },
   {
-    pattern:
-      /(Bad file format|Unexpected end of file) reading the append only file|AOF MANIFEST FILE ERROR|AOF file .* doesn't exist/i,
+    pattern: /(Bad file format|Unexpected end of file) reading the append only file|AOF MANIFEST FILE ERROR/i,
     cause: text('its append-only file is damaged'),
     advice: text(
       'If a replica has the data, promote it. Otherwise copy the file and run “redis-check-aof --fix”, which discards everything after the damage.',
+    ),
+  },
+  {
+    pattern: /Unable to obtain the AOF file .* No such file|append log file .* doesn't exist/i,
+    cause: text('a part of its append-only file is missing'),
+    advice: text(
+      'If a replica has the data, promote it. Otherwise put the file in the message back, or restore a backup.',
     ),
   },
   {

@@ -1,4 +1,4 @@
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import type Dockerode from 'dockerode';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
@@ -47,11 +47,28 @@ async function wantedPorts(engine: Engine, id: string, abortSignal: AbortSignal)
 }
 
 /** Whether a TCP port of this machine is free, both on loopback and on all addresses. For local engines only. */
-export async function isHostPortFree(port: number): Promise<boolean> {
-  for (const host of ['127.0.0.1', '0.0.0.0']) {
-    if (!(await canBind(port, host))) return false;
-  }
-  return true;
+export async function isHostPortFree(port: number, platform = process.platform): Promise<boolean> {
+  if (!(await canBind(port, '127.0.0.1'))) return false;
+  // On Windows and macOS, that succeeds beside a program that listens on all addresses. Listening there too would make
+  // the firewall of Windows ask the user about us.
+  return platform === 'win32' ? !(await acceptsConnections(port)) : canBind(port, '0.0.0.0');
+}
+
+/** Older versions of Windows take seconds to report that nothing listens. ms */
+const ACCEPTED_WITHIN_MS = 100;
+
+function acceptsConnections(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ port, host: '127.0.0.1' });
+    const end = (accepted: boolean): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      resolve(accepted);
+    };
+    // After a pause of this process, timers are due before a connection that has long been accepted.
+    const timer = setTimeout(() => setImmediate(end, false), ACCEPTED_WITHIN_MS);
+    socket.once('connect', () => end(true)).once('error', () => end(false));
+  });
 }
 
 function canBind(port: number, host: string): Promise<boolean> {

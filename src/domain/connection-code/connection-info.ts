@@ -30,6 +30,10 @@ export interface ConnectionInfo {
    * The same for the addresses sentinels give for each other, for clients that discover sentinels through one another.
    */
   readonly sentinelMap: readonly AddressMapping[];
+  /** Maps the containers' addresses, for cluster clients that use them whatever the nodes announce. */
+  readonly containerMap: readonly AddressMapping[];
+  /** Whether a server is older than Redis 6, and so rejects a login with a user name. */
+  readonly lacksUsers: boolean;
   /** The user applications log in as, on data nodes and sentinels; undefined: the data nodes' default user. */
   readonly user: string | undefined;
   /** Whether that user may only read. Generated code then writes nothing. */
@@ -88,8 +92,9 @@ export function connectionInfo(
   ];
   const outside = outsideOf(snapshot);
   const at = location === 'host' ? outside : inside;
-  const mapped = (nodes: readonly NodeSnapshot[]) =>
-    location === 'host' && snapshot.shape !== 'replication' ? natMap(nodes, snapshot, outside) : [];
+  const announced = announcedFor(snapshot) === 'host' ? atHostName : inside;
+  const mapped = (nodes: readonly NodeSnapshot[], called: Place = announced): AddressMapping[] =>
+    location === 'host' && snapshot.shape !== 'replication' ? natMap(nodes, called, outside) : [];
   return {
     shape: snapshot.shape,
     masterName: monitoredName(snapshot),
@@ -97,6 +102,10 @@ export function connectionInfo(
     sentinels: sentinels.map(at).filter(isThere),
     natMap: mapped(data),
     sentinelMap: mapped(sentinels),
+    containerMap: snapshot.shape === 'cluster' ? mapped(data, inside) : [],
+    lacksUsers: data.some(
+      ({ answer }) => 'server' in answer && Number.parseInt(answer.server.version, 10) < 6,
+    ),
     user: snapshot.spec?.auth === 'users' ? APP : undefined,
     readOnly: snapshot.spec?.appRights === 'readOnly',
     password,
@@ -109,6 +118,8 @@ type Place = (node: NodeSnapshot) => Address | undefined;
 
 const inside: Place = ({ container, port }) =>
   container.ip === undefined ? undefined : { host: container.ip, port };
+
+const atHostName: Place = ({ port }) => ({ host: HOST_NAME, port });
 
 /** Published ports as seen from this machine. On a remote engine, they are at that machine's host name. */
 const outsideOf =
@@ -123,13 +134,7 @@ const onlyOn = ({ engine, nodes }: TopologySnapshot): string | undefined =>
   nodes.map(({ container }) => publishedAt(engine, container)?.onlyOn).find(isThere);
 
 /** Maps the addresses servers announce to those this machine can reach, leaving out those that are identical. */
-function natMap(
-  nodes: readonly NodeSnapshot[],
-  snapshot: TopologySnapshot,
-  outside: Place,
-): AddressMapping[] {
-  const called: Place =
-    announcedFor(snapshot) === 'host' ? ({ port }) => ({ host: HOST_NAME, port }) : inside;
+function natMap(nodes: readonly NodeSnapshot[], called: Place, outside: Place): AddressMapping[] {
   return nodes.flatMap((node) => {
     const [from, to] = [called(node), outside(node)];
     if (!from || !to || (from.host === to.host && from.port === to.port)) return [];
@@ -172,7 +177,9 @@ export function environmentOf(info: ConnectionInfo, password?: string): Record<s
   const found: Record<string, string> = {};
   if (first) {
     const secret = password === undefined ? '' : `:${encodeURIComponent(password)}`;
-    const login = `${info.user ?? ''}${secret}`;
+    // redis-cli takes an empty name for a user of that name.
+    const user = info.user ?? (secret && !info.lacksUsers ? 'default' : '');
+    const login = `${user}${secret}`;
     found.REDIS_URL = `${info.tls ? 'rediss' : 'redis'}://${login && `${login}@`}${hostPort(first)}`;
     if (info.user) found.REDIS_USERNAME = info.user;
     found.REDIS_HOST = first.host;

@@ -16,9 +16,13 @@ import {
  * (https://github.com/StackExchange/StackExchange.Redis/blob/main/src/StackExchange.Redis/Configuration/Tunnel.cs).
  * With `ServiceName`, the endpoints are sentinels and the resulting connection goes to the master
  * (ConnectionMultiplexer.Sentinel.cs). `TrustIssuer` takes the path of a certificate (ConfigurationOptions.cs).
+ * In a cluster, it connects to the addresses in CLUSTER NODES even if nodes announce a name (ClusterConfiguration.cs).
  */
 export function stackExchangeCode(info: ConnectionInfo): string {
-  const mapped = info.natMap.length > 0;
+  const map = new Map(
+    [...allMapped(info), ...info.containerMap].map((one) => [hostPort(one.inside), one.outside]),
+  );
+  const mapped = map.size > 0;
   const seeds = info.shape === 'sentinel' ? info.sentinels : info.nodes;
   return joined(
     mapped && 'using System.Net;',
@@ -47,20 +51,18 @@ export function stackExchangeCode(info: ConnectionInfo): string {
     'var db = redis.GetDatabase();',
     !info.readOnly && 'await db.StringSetAsync("greeting", "hello");',
     'Console.WriteLine(await db.StringGetAsync("greeting"));',
-    ...(mapped ? tunnel(info) : []),
+    ...(mapped ? tunnel(map) : []),
   );
 }
 
-function tunnel(info: ConnectionInfo): string[] {
+function tunnel(map: ReadonlyMap<string, Address>): string[] {
   return [
     '',
     'class Mapping : Tunnel',
     '{',
     '    static readonly Dictionary<string, EndPoint> ReachedAt = new()',
     '    {',
-    ...allMapped(info).map(
-      ({ inside, outside }) => `        [${doubleQuoted(hostPort(inside))}] = ${endPoint(outside)},`,
-    ),
+    ...[...map].map(([inside, outside]) => `        [${doubleQuoted(inside)}] = ${endPoint(outside)},`),
     '    };',
     '',
     '    public override ValueTask<EndPoint?> GetSocketConnectEndpointAsync(EndPoint endpoint, CancellationToken cancel) =>',

@@ -18,7 +18,7 @@ const get = (topology = name): Promise<string> => succeed('cli', topology, 'GET'
 beforeAll(async () => {
   expect((await up(PASSWORD, '--dry-run')).stdout).toContain(`Create ${name}?`);
   expect(await bed.leftovers(name)).toEqual([]);
-  expect((await up(PASSWORD)).stdout).toContain(`is ready: redis://:…@127.0.0.1:${firstPort}\n`);
+  expect((await up(PASSWORD)).stdout).toContain(`is ready: redis://default:…@127.0.0.1:${firstPort}\n`);
 });
 afterAll(async () => {
   await Promise.all([cli('down', name), cli('down', `${name}-copy`), cli('remove-backup', name)]);

@@ -22,7 +22,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
 
   const up = await cli('up', file);
   expect(up).toMatchObject({ code: 0, stderr: '' });
-  expect(up.stdout).toContain(`${name} is ready: redis://:…@127.0.0.1:${spec.firstPort}\n`);
+  expect(up.stdout).toContain(`${name} is ready: redis://default:…@127.0.0.1:${spec.firstPort}\n`);
   const again = await cli('up', file, '--json');
   expect(again.code).toBe(0);
   expect(JSON.parse(again.stdout).environment.REDIS_URL).toBe(`redis://127.0.0.1:${spec.firstPort}`);
@@ -40,7 +40,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
 
   const told = JSON.parse((await cli('env', name, '--json')).stdout);
   expect(told).toMatchObject({ REDIS_TOPOLOGY: name, REDIS_PORT: String(spec.firstPort) });
-  expect(told.REDIS_URL).toBe(`redis://:${told.REDIS_PASSWORD}@127.0.0.1:${spec.firstPort}`);
+  expect(told.REDIS_URL).toBe(`redis://default:${told.REDIS_PASSWORD}@127.0.0.1:${spec.firstPort}`);
   for (const { stdout } of [up, again]) expect(stdout).not.toContain(told.REDIS_PASSWORD);
   expect((await cli('env', name)).stdout).toContain(`export REDIS_PASSWORD=${told.REDIS_PASSWORD}\n`);
 

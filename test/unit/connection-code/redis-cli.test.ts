@@ -16,6 +16,8 @@ const sentinel: ConnectionInfo = {
   password: true,
   tls: false,
   onlyOn: undefined,
+  containerMap: [],
+  lacksUsers: false,
 };
 
 test('a Sentinel URL has the master name as its fragment, because the path is a database number', () => {

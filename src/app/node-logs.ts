@@ -1,6 +1,8 @@
 import { followLogs, readLogTail } from '../docker/logs';
+import { Failure } from '../domain/failure';
 import { maskSecrets } from '../domain/mask';
 import type { NodeSnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
 import type { Application } from './application';
 
 /** How many lines of a log are read unless the user says otherwise. */
@@ -19,10 +21,11 @@ export async function readNodeLogs(
   tail: number,
   signal: AbortSignal,
 ): Promise<NodeLog[]> {
+  const lines = linesToRead(tail);
   const engine = await monitor.connect();
   const logs: NodeLog[] = [];
   for (const { name, container } of onePerContainer(nodes))
-    logs.push({ node: name, text: maskSecrets(await readLogTail(engine, container.id, tail, signal)) });
+    logs.push({ node: name, text: maskSecrets(await readLogTail(engine, container.id, lines, signal)) });
   return logs;
 }
 
@@ -34,13 +37,25 @@ export async function followNodeLogs(
   signal: AbortSignal,
   onLog: (log: NodeLog) => void,
 ): Promise<void> {
+  const count = linesToRead(tail);
   const engine = await monitor.connect();
   await Promise.all(
     onePerContainer(nodes).map(({ name, container }) => {
       const onData = (lines: string): void => onLog({ node: name, text: maskSecrets(lines) });
-      return followLogs(engine, container.id, { tail, signal, onData, onEnd() {} });
+      return followLogs(engine, container.id, { tail: count, signal, onData, onEnd() {} });
     }),
   );
+}
+
+/** More lines than any log has, and few enough for every engine. */
+const ALL_LINES = 2 ** 31 - 1;
+
+/** As for Docker, a negative number means all lines. @throws Failure if an untyped caller has passed no number of lines */
+export function linesToRead(tail: number): number {
+  const lines = Number(tail);
+  if (Math.trunc(lines) !== lines)
+    throw new Failure(text('“{0}” must be {1}.', 'tail', text('a whole number')));
+  return lines < 0 ? ALL_LINES : Math.min(lines, ALL_LINES);
 }
 
 /** Servers in one container share their log. */

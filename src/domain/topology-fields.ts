@@ -81,8 +81,23 @@ export function normalizeFields(given: object): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(given)
       .filter(([name, value]) => name !== '$schema' && value !== undefined && value !== null)
-      .map(([name, value]) => [name, typeof value === 'string' ? fromString(name, value) : value]),
+      .map(([name, value]) => [name, normalized(name, value)]),
   );
+}
+
+function normalized(name: string, value: unknown): unknown {
+  if (typeof value === 'string') return fromString(name, value);
+  return Array.isArray(value) ? untilProblems(value) : value;
+}
+
+/**
+ * Cuts a list off after as many wrong items as are reported. All our lists are of strings, and the schema overflows the
+ * stack if it finds a hundred thousand problems.
+ */
+function untilProblems(list: readonly unknown[]): readonly unknown[] {
+  let wrong = 0;
+  const last = list.findIndex((item) => typeof item !== 'string' && ++wrong === MOST_PROBLEMS);
+  return last < 0 ? list : list.slice(0, last + 1);
 }
 
 function fromString(name: string, value: string): unknown {
@@ -115,7 +130,9 @@ function describeIssue(
   shape: Shape | undefined,
 ): FieldProblem[] {
   if (issue.code === 'unrecognized_keys')
-    return issue.keys.map((name) => ({ path: [name], inName: true, what: unknownField(name, shape) }));
+    return issue.keys
+      .slice(0, MOST_PROBLEMS)
+      .map((name) => ({ path: [name], inName: true, what: unknownField(name, shape) }));
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   const name = String(path[0]);
   const what = text('“{0}” must be {1}.', name, expectation(issue, name));
@@ -159,7 +176,7 @@ function unknownField(name: string, shape: Shape | undefined): Text {
   if (isSecretName(name))
     return text(
       '“{0}” is not supported: it would be stored in plain text. Set “auth” to “password”, and provide the password when you create the topology.',
-      name,
+      name.slice(0, 60),
     );
   const known = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
   const meant = closestWord(SYNONYMS.get(name) ?? name, known);
@@ -181,6 +198,7 @@ function ruleProblems(spec: Spec): FieldProblem[] {
   const badLines = spec.extraConfig.flatMap((line, index) => (extraConfigProblem(line) ? [index] : []));
   return specProblems(spec, [])
     .filter(({ severity }) => severity === 'error')
+    .slice(0, MOST_PROBLEMS)
     .map(({ field, what }) => ({
       path: [field, ...(field === 'extraConfig' ? badLines.splice(0, 1) : [])],
       what: suggest(

@@ -12,6 +12,18 @@ export interface SpecProblem {
 
 const MOST_NODES = 100;
 
+/** In bytes, more would not be exact in JavaScript, and would finally overflow in the server. */
+export const MOST_MEGABYTES = 2 ** 33 - 1;
+
+/** A sentinel accepts more, but reads its settings as 32-bit numbers when it starts again (sentinel.c, `atoi`). */
+const MOST_FOR_SENTINELS = 2 ** 31 - 1;
+
+/** How much of a user's line a problem quotes, characters. */
+const QUOTED_LENGTH = 80;
+
+const shortened = (words: string): string =>
+  words.length > QUOTED_LENGTH ? `${words.slice(0, QUOTED_LENGTH)}…` : words;
+
 /** All errors and warnings about a spec. @param machines those of a Swarm that it is to be created on */
 export function specProblems(
   spec: Spec,
@@ -23,13 +35,18 @@ export function specProblems(
     what && found.push({ field, severity: 'error', what });
   const warning = (field: string, what: Text) => found.push({ field, severity: 'warning', what });
 
+  const atMost = (field: string, value: number, most: number): void => {
+    if (value > most) error(field, text('Enter a whole number up to {0}.', String(most)));
+  };
+
   error('name', nameProblem(spec.name, takenNames));
   error('image', imageProblem(spec.image));
-  error('firstPort', portsProblem(spec));
   if (nodeCount(spec) > MOST_NODES) error('size', text('At most {0} nodes on one engine.', MOST_NODES));
+  else error('firstPort', portsProblem(spec));
   if (spec.maxmemoryMb !== undefined && !(Number.isInteger(spec.maxmemoryMb) && spec.maxmemoryMb >= 1)) {
     error('maxmemoryMb', text('Enter a whole number of MB, at least 1.'));
   }
+  atMost('maxmemoryMb', spec.maxmemoryMb ?? 0, MOST_MEGABYTES);
   if (spec.appRights !== undefined && spec.auth !== 'users') {
     error('appRights', text('Requires users (“auth”: “users”).'));
   }
@@ -73,6 +90,10 @@ export function specProblems(
     if (spec.failoverTimeoutMs < 1000)
       error('failoverTimeoutMs', text('The failover timeout must be at least 1000 ms.'));
     if (spec.parallelSyncs < 1) error('parallelSyncs', text('Parallel syncs: at least 1.'));
+    for (const field of ['downAfterMs', 'failoverTimeoutMs', 'parallelSyncs'] as const)
+      atMost(field, spec[field], MOST_FOR_SENTINELS);
+    if (spec.sentinels <= MOST_NODES && spec.firstSentinelPort + spec.sentinels - 1 > 65_535)
+      error('firstSentinelPort', text('The last port would be above {0}.', 65_535));
   }
   return found;
 }
@@ -144,12 +165,13 @@ export function extraConfigProblem(line: string): Text | undefined {
   if (holdsPassword(trimmed) || isSecretName(directive)) {
     return text(
       '“{0}” would be stored in plain text with the topology. Passwords belong in the option “Password” (in a topology file: “auth”), which keeps them only in the nodes’ own files.',
-      maskSecrets(trimmed),
+      shortened(maskSecrets(trimmed)),
     );
   }
   if (trimmed.startsWith('#')) return undefined;
-  if (!/^[a-z][a-z0-9-]*$/i.test(directive))
-    return text('“{0}” is not a configuration directive.', directive);
+  // Settings of modules are named `module.setting`, or like `search-_numeric-compress`.
+  if (!/^[a-z][\w.-]*$/i.test(directive))
+    return text('“{0}” is not a configuration directive.', shortened(directive));
   const name = directive.toLowerCase();
   if (ours.has(name)) return text('“{0}” is set by the topology.', directive);
   if (setsNodeTimeout(trimmed))
@@ -157,7 +179,7 @@ export function extraConfigProblem(line: string): Text | undefined {
       'Set “{0}” with the option “Node timeout” (in a topology file: “nodeTimeoutMs”) instead.',
       directive,
     );
-  if (trimmed === directive) return text('“{0}” needs a value.', directive);
+  if (trimmed === directive) return text('“{0}” needs a value.', shortened(directive));
   return undefined;
 }
 

@@ -2,6 +2,8 @@ import { homedir } from 'node:os';
 import { ConfigurationTarget, type Disposable, workspace } from 'vscode';
 import { type ContainerSettings, USUAL_CONTAINERS } from '../docker/containers';
 import { type Endpoint, resolveEndpoint } from '../docker/endpoint';
+import { MOST_MEGABYTES } from '../domain/validate-spec';
+import { nearestWhole } from '../domain/whole-number';
 import type { DiscoverySettings } from '../monitor/discovery/discovery';
 
 const SECTION = 'redisTopologyLab';
@@ -25,6 +27,9 @@ const PUBLISH_ON = 'container.publishOn';
 const ENCRYPT_NETWORK = 'container.encryptNetwork';
 
 const BLOCK_BUDGET = 'migration.blockBudgetMs';
+
+/** Linux rejects a higher limit (PID_MAX_LIMIT). */
+const MOST_PIDS = 2 ** 22;
 
 /** The extension's settings. Values are read on every call, never cached. */
 export const settings = {
@@ -57,22 +62,20 @@ export const settings = {
 
   /** How often nodes are polled while they are being watched, ms. */
   pollIntervalMs(): number {
-    const asked = workspace.getConfiguration(SECTION).get<number>(POLL_INTERVAL, 1000);
-    return Math.min(Math.max(asked, 250), 60_000);
+    return nearestWhole(workspace.getConfiguration(SECTION).get(POLL_INTERVAL), 1000, 250, 60_000);
   },
 
   /** How long a single command may block a master while slots are moved, ms. */
   blockBudgetMs(): number {
-    const asked = workspace.getConfiguration(SECTION).get<number>(BLOCK_BUDGET, 20);
-    return Math.min(Math.max(asked, 1), 1000);
+    return nearestWhole(workspace.getConfiguration(SECTION).get(BLOCK_BUDGET), 20, 1, 1000);
   },
 
   /** Limits and network settings for every new container. */
   containers(): ContainerSettings {
     const asked = workspace.getConfiguration(SECTION);
     return {
-      memoryMb: asked.get<number>(MEMORY, USUAL_CONTAINERS.memoryMb),
-      pidsLimit: asked.get<number>(PIDS, USUAL_CONTAINERS.pidsLimit),
+      memoryMb: nearestWhole(asked.get(MEMORY), USUAL_CONTAINERS.memoryMb, 0, MOST_MEGABYTES),
+      pidsLimit: nearestWhole(asked.get(PIDS), USUAL_CONTAINERS.pidsLimit, 0, MOST_PIDS),
       publishOn: asked.get<string>(PUBLISH_ON, USUAL_CONTAINERS.publishOn),
       encryptNetwork: asked.get<boolean>(ENCRYPT_NETWORK),
     };

@@ -149,9 +149,8 @@ function byCount(
   count: number,
 ): MovePlan {
   const there = sources.reduce((sum, h) => sum + countSlots(h.slots), 0);
-  if (!Number.isSafeInteger(count) || count < 0)
-    return noMovePlan(text('The number of slots is not a number.'));
   if (count > there) return noMovePlan(text('Only {0} slots are available.', there));
+  if (!Number.isInteger(count) || count < 0) return noMovePlan(text('The number of slots is not a number.'));
   const flows = [...shareOut(sources, count)].map(([from, n]) => ({ from, to: target.id, count: n }));
   return planOf(held, assignSlots(held, flows), text('There are no slots to move.'));
 }

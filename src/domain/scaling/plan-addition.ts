@@ -68,6 +68,7 @@ function general(snapshot: TopologySnapshot, request: AdditionRequest): Text | u
   if (state !== 'complete' || !spec) return text('{0} is incomplete', name);
   if (joining.length > 0)
     return text('{0} is still being added: finish or remove it first', joining.map((n) => n.name).join(', '));
+  if (request.kind === 'sentinels' && request.count < 1) return text('At least 1 sentinel.');
   if (nodes.length + requestedNodes(request) > MOST_NODES)
     return text('At most {0} nodes on one engine.', MOST_NODES);
   return undefined;

@@ -2,7 +2,8 @@ import type { Engine } from '../docker/engine';
 import { type ContainerTerminal, openTerminal } from '../docker/terminal';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
-import type { NodeSnapshot } from '../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import { type CliContainer, cliContainerOf } from './cli-container';
 import { type CliLogin, cliCommand, foundCliCommand, READY_FOR_PASSWORD } from './redis-cli';
 
 interface TerminalSize {
@@ -12,8 +13,8 @@ interface TerminalSize {
 
 interface CliSessionOptions {
   readonly engine: Engine;
+  readonly topology: TopologySnapshot;
   readonly node: NodeSnapshot;
-  readonly cluster: boolean;
   readonly log: Log;
   /** The login, if the container does not hold it in the files that this extension writes. */
   readonly entrance: CliLogin | undefined;
@@ -28,6 +29,7 @@ interface CliSessionOptions {
 export class CliSession {
   readonly #closed = new AbortController();
   #terminal: ContainerTerminal | undefined;
+  #container: CliContainer | undefined;
   #size: TerminalSize | undefined;
   /** Output received before the program asks for its password. */
   #heard = '';
@@ -45,23 +47,30 @@ export class CliSession {
     if (this.#terminal) void this.#fit(this.#terminal);
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#closed.abort();
     this.#terminal?.close();
+    await this.#release();
   }
 
   /** @throws Failure, Cancelled */
   async open(size: TerminalSize | undefined): Promise<void> {
     this.#size = size;
-    const { engine, node, cluster, entrance, args = [] } = this.options;
+    const { engine, topology, node, entrance, args = [] } = this.options;
+    const cluster = topology.shape === 'cluster';
     const command = [
       ...(entrance ? foundCliCommand(node, cluster, entrance) : cliCommand(node, cluster)),
       ...args,
     ];
-    const terminal = await openTerminal(engine, node.container.id, command, {
+    const container = await cliContainerOf(engine, topology, node, args, this.#closed.signal);
+    this.#container = container;
+    const terminal = await openTerminal(engine, container.id, command, {
       signal: this.#closed.signal,
       onData: (data) => this.#show(data),
-      onEnd: (code) => this.#end(code),
+      onEnd: (code) => void this.#end(code),
+    }).catch(async (error: unknown) => {
+      await this.#release();
+      throw error;
     });
     // Set the size before sending the password. A client that does not know its width asks the terminal for it, and
     // the answer would be lost.
@@ -104,8 +113,21 @@ export class CliSession {
     }
   }
 
-  #end(code: number | undefined): void {
+  async #release(): Promise<void> {
+    const container = this.#container;
+    this.#container = undefined;
+    try {
+      await container?.release();
+    } catch (error) {
+      // The engine removes it when this process ends.
+      this.options.log.warn(`container of redis-cli: ${errorMessage(error)}`);
+    }
+  }
+
+  async #end(code: number | undefined): Promise<void> {
     if (this.#closed.signal.aborted) return;
+    // A terminal can stay open after its program, and must not keep the node's volume in use.
+    await this.#release();
     // The program ended without asking for the password: its output explains why.
     if (this.options.entrance?.login && !this.#handedOver) this.options.onData(this.#heard);
     this.options.onEnd(code);

@@ -59,7 +59,11 @@ export async function blueprintNow(
       next: text('Start all its nodes first.'),
     });
   }
-  const { modules, entryPoint, moduleConf } = await serverStartOf(engine, first.container.image, signal);
+  const { modules, exportedEntryPoint, moduleConf } = await serverStartOf(
+    engine,
+    first.container.image,
+    signal,
+  );
   const published = topology.nodes.flatMap((node) => publishedPort(node) ?? []);
   return blueprintOf(topology, {
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
@@ -67,7 +71,7 @@ export async function blueprintNow(
     ports: await freePortsFor(engine, published, highestPort(topology.shape)),
     server: await serverVersionOf(engine, first.container.image, signal),
     modules,
-    entryPoint,
+    entryPoint: exportedEntryPoint,
     moduleConf,
     password: (await monitor.credentials.loginOf(topologyId, 'app')) !== undefined,
   });

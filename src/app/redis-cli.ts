@@ -6,9 +6,10 @@ import type { Login } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { TlsFilePaths } from '../monitor/discovery/configuration';
 import type { EngineMonitor } from '../monitor/engine-monitor';
+import { cliContainerOf } from './cli-container';
 
 /**
- * Runs in the node's own container. The password goes from the node's files, which only the server and root can read,
+ * Runs in a container with the node's volume. The password goes from the node's files, which only the server and root can read,
  * into the client's environment: it never appears on a command line or leaves the container. If the topology has users,
  * the client logs in as the administrator. CONFIG REWRITE writes every byte beyond ASCII as a hex escape.
  */
@@ -126,11 +127,11 @@ export async function runRedisCli(
   const entrance = await cliLoginOf(monitor, topology, node);
   const command = entrance ? foundCliCommand(node, cluster, entrance, READING) : cliCommand(node, cluster);
   const firstInput = entrance?.login && `${entrance.login.password}\n`;
-  return execWithStreams(
-    await monitor.connect(),
-    node.container.id,
-    [...command, ...args],
-    streams,
-    firstInput,
-  );
+  const engine = await monitor.connect();
+  const container = await cliContainerOf(engine, topology, node, args, streams.signal);
+  try {
+    return await execWithStreams(engine, container.id, [...command, ...args], streams, firstInput);
+  } finally {
+    await container.release();
+  }
 }

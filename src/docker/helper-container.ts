@@ -121,6 +121,8 @@ interface HeldOptions {
   readonly script: string;
   /** Root by default; empty for the image's user. */
   readonly user?: string;
+  /** Whether it uses the network of the engine's host, instead of none. */
+  readonly hostNetwork?: boolean;
   /** Lets {@link removeUnstarted} find the container. */
   readonly purpose?: string;
   readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
@@ -146,8 +148,8 @@ const WORDS_KEPT = 8000;
 
 /**
  * Runs a script from an image in a container tied to this process. Its standard input is our connection to the engine,
- * which breaks if this process dies. The container then exits, and the engine removes it unless it has labels. It has
- * no network access.
+ * which breaks if this process dies. The container then exits, and the engine removes it unless it has labels. By
+ * default, it has no network access.
  * @param fill adds the files that the script needs, before the container starts
  * @throws Failure, Cancelled; nothing is left behind then
  */
@@ -293,7 +295,7 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
   return { id, ...output, release, abandon: () => connection.destroy() };
 }
 
-function describe({ image, script, volume, labels, user, purpose = '' }: HeldOptions) {
+function describe({ image, script, volume, labels, user, hostNetwork, purpose = '' }: HeldOptions) {
   return {
     Image: image,
     Entrypoint: ['sh', '-c', script],
@@ -308,7 +310,7 @@ function describe({ image, script, volume, labels, user, purpose = '' }: HeldOpt
     AttachStderr: true,
     HostConfig: {
       AutoRemove: labels === undefined,
-      NetworkMode: 'none',
+      NetworkMode: hostNetwork ? 'host' : 'none',
       SecurityOpt: ['no-new-privileges'],
       ...(volume
         ? {

@@ -43,6 +43,10 @@ export interface NodeEvidence {
   readonly missingCommands?: readonly string[] | undefined;
   /** The modules that are not part of the server itself, sorted by name. */
   readonly loadedModules?: readonly string[] | undefined;
+  /** The version of its module `search`, as MODULE LIST reports it. */
+  readonly searchVersion?: number | undefined;
+  /** The ports of masters that this module dials at 127.0.0.1, where nothing listens on them. */
+  readonly searchMisses?: readonly number[] | undefined;
   readonly writesPaused?: boolean | undefined;
   /** The end of its log. Read only if something is wrong with it. */
   readonly log?: readonly LogEntry[] | undefined;

@@ -37,6 +37,7 @@ import { ServerError } from '../redis/reply';
 import { directivesIn } from './discovery/configuration';
 import { readStartup } from './discovery/startup';
 import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
+import { portsSearchMisses } from './search-evidence';
 
 /** What is needed to gather evidence about a topology's nodes. */
 interface EvidenceRound {
@@ -109,6 +110,7 @@ export async function gatherEvidence(
       inspected && (server?.hasModules ?? node.answer.kind !== 'sentinel')
         ? await trying('modules', () => modulesEvidence(round.engine, inspected, node.answer.kind === 'data'))
         : undefined,
+    searchMisses: server && (await trying('search', () => portsSearchMisses(engine, node, server.evidence))),
     certificate: round.certified
       ? await trying('certificate', () => certificateEvidence(round.engine, node.container.id))
       : undefined,

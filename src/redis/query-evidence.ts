@@ -18,7 +18,7 @@ import { ServerError } from './reply';
 const ANSWER_MS = 3000;
 
 interface DataEvidence
-  extends Pick<NodeEvidence, 'settings' | 'access' | 'deniedCommands' | 'loadedModules'> {
+  extends Pick<NodeEvidence, 'settings' | 'access' | 'deniedCommands' | 'loadedModules' | 'searchVersion'> {
   /** Undefined if the server refuses CONFIG. */
   readonly config: ConfigEvidence | undefined;
   readonly counters: Counters;
@@ -61,7 +61,16 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
           .flatMap((module) => (module?.get('path') === '' ? [] : (module?.get('name') ?? [])))
           .sort()
       : undefined,
+    searchVersion: searchVersionIn(modules),
   };
+}
+
+/** The version of the module `search` in a reply to MODULE LIST; undefined if it is not listed. */
+export function searchVersionIn(reply: unknown): number | undefined {
+  const search = (Array.isArray(reply) ? reply : [])
+    .map(fieldsOf)
+    .find((one) => one?.get('name') === 'search');
+  return search && Number(search.get('ver'));
 }
 
 function accessWithoutAcl(config: ReadonlyMap<string, string>): ServerAccess {

@@ -4,7 +4,7 @@ import type { CliLogin } from '../app/redis-cli';
 import type { Engine } from '../docker/engine';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
-import type { NodeSnapshot } from '../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { t } from './localize';
 
 /**
@@ -20,13 +20,13 @@ export class NodeTerminal implements Pseudoterminal {
 
   constructor(
     engine: Engine,
+    topology: TopologySnapshot,
     private readonly node: NodeSnapshot,
-    cluster: boolean,
     private readonly log: Log,
     entrance?: CliLogin,
   ) {
     this.#session = new CliSession({
-      ...{ engine, node, cluster, log, entrance },
+      ...{ engine, topology, node, log, entrance },
       onData: (data) => this.#writes.fire(data),
       // On success the terminal closes; otherwise it stays open, so that the last output can be read.
       onEnd: (code) =>
@@ -51,7 +51,7 @@ export class NodeTerminal implements Pseudoterminal {
   }
 
   close(): void {
-    this.#session.close();
+    void this.#session.close();
     this.#writes.dispose();
     this.#closes.dispose();
   }

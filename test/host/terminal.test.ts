@@ -34,9 +34,10 @@ describe('redis-cli in a terminal', function () {
   });
 
   it('is authenticated, on the right port, as wide as the terminal, and ends with its program', async () => {
-    const node = api.monitor.store.get(id)?.nodes[0];
-    assert.ok(node);
-    const terminal = new NodeTerminal(await api.monitor.connect(), node, false, silentLog);
+    const topology = api.monitor.store.get(id);
+    const node = topology?.nodes[0];
+    assert.ok(topology && node);
+    const terminal = new NodeTerminal(await api.monitor.connect(), topology, node, silentLog);
     let shown = '';
     let code: number | undefined | 'open' = 'open';
     terminal.onDidWrite((data) => {
@@ -64,10 +65,11 @@ describe('redis-cli in a terminal', function () {
   });
 
   it('is handed a password that does not stand in its container, and shows none of it', async () => {
-    const node = api.monitor.store.get(id)?.nodes[0];
-    assert.ok(node);
+    const topology = api.monitor.store.get(id);
+    const node = topology?.nodes[0];
+    assert.ok(topology && node);
     const entrance = { login: { user: 'default', password: 'abcDEF123456' }, tls: undefined };
-    const terminal = new NodeTerminal(await api.monitor.connect(), node, false, silentLog, entrance);
+    const terminal = new NodeTerminal(await api.monitor.connect(), topology, node, silentLog, entrance);
     let shown = '';
     terminal.onDidWrite((data) => {
       shown += data;

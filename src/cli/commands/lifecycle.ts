@@ -6,6 +6,7 @@ import { proposeNodeAction } from '../../app/proposals/nodes';
 import type { Proposal } from '../../app/proposals/proposal';
 import { proposeRemoval, proposeUp } from '../../app/proposals/topology';
 import { differsFromFile } from '../../app/requested-changes';
+import { searchWarning } from '../../app/search-warning';
 import { readTopology } from '../../app/topologies';
 import { BUILT_IN } from '../../docker/endpoint';
 import {
@@ -87,6 +88,8 @@ async function up(invocation: Invocation, request: CommandRequest): Promise<void
   }
   const topology = await readTopology(app, await proposal.run(operation));
   if (present) await warnOfDifferences(invocation, topology.id, request);
+  const warning = present ? undefined : await searchWarning(app.monitor, topology, operation.signal);
+  if (warning) out.warn(warning);
   const plain = plainTopology(topology, topology.engine);
   try {
     const { info, variables } = await accessForPrograms(app.monitor, topology.id, certificateFolder());

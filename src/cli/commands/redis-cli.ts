@@ -62,9 +62,8 @@ async function onTerminal(
   const ended = new Promise<number | undefined>((resolve) => {
     onEnd = resolve;
   });
-  const cluster = topology.shape === 'cluster';
   const session = new CliSession({
-    ...{ engine, node, cluster, log, entrance, args, onEnd },
+    ...{ engine, topology, node, log, entrance, args, onEnd },
     onData: (data) => stdout.write(data),
   });
   const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
@@ -75,7 +74,7 @@ async function onTerminal(
     stdin.setEncoding('utf8').on('data', (data: string) => session.handleInput(data));
     return (await unlessCancelled(ended, operation.signal)) ?? FAILED;
   } finally {
-    session.close();
     stdin.setRawMode(false).pause();
+    await session.close();
   }
 }

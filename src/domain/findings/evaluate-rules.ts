@@ -85,6 +85,7 @@ import {
   syncFails,
 } from './replication-links';
 import type { Finding, Rule } from './rule';
+import { searchCutOff } from './search';
 import { monitorsReplica, sentinelCannotReach, unreachableReplica, unresolvedName } from './sentinel-reach';
 import {
   noAuthPass,
@@ -160,6 +161,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     bareMaster,
     unevenReplicas,
     unreachableRedirection,
+    searchCutOff,
   ],
   sentinel: [
     idleSentinel,

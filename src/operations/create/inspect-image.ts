@@ -12,6 +12,7 @@ import {
 } from '../../docker/images';
 import { bundledModulesOf } from '../../docker/start-server';
 import { type BundledModules, cleaningEntryPoint, moduleConf } from '../../domain/bundled-modules';
+import { bundlesAnnouncedSearch, relayingEntryPoint } from '../../domain/create/loopback-relay';
 import { DATA_CONF, DATA_DIR } from '../../domain/create/plan-topology';
 import { Failure } from '../../domain/failure';
 import { CHOOSE_OFFICIAL_IMAGE } from '../../domain/official-images';
@@ -74,8 +75,10 @@ interface ServerUser {
 const TO_GIVE_ROOT_UP = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
 
 /**
- * The user that servers run as. If the image's data folder belongs to the official images' user, that user, without any
- * capabilities. Otherwise the image's own user, with the capabilities to drop root.
+ * The user that servers run as. It is always the official images' user, so that a node's files fit every image that it
+ * is changed to. An image with a user of its own keeps that user's group, through which images such as Bitnami's let
+ * any user write. An image that starts as root, and whose data folder is not that user's, gets the capabilities to drop
+ * root itself.
  * @param containerId a container of the image; it need not run
  * @throws Failure, Cancelled
  */
@@ -83,10 +86,17 @@ async function serverUserIn(
   engine: Engine,
   containerId: string,
   imageUser: string,
+  owner: { readonly uid: number; readonly gid: number } | undefined,
   signal: AbortSignal,
 ): Promise<ServerUser> {
-  if (imageUser !== '') return { capabilities: [] };
-  const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
+  const [name = '', group] = imageUser.split(':');
+  if (!['', '0', 'root'].includes(name)) {
+    const users = String((await readPlainFile(engine, containerId, '/etc/passwd', signal))?.content ?? '');
+    const entries = users.split('\n').map((line) => line.split(':'));
+    // Like Docker, which gives a user without an entry the group 0.
+    const [, , uid = name, gid = '0'] = entries.find((entry) => entry[0] === name || entry[2] === name) ?? [];
+    return { ...(uid !== String(SERVER_UID) && { user: `${SERVER_UID}:${group ?? gid}` }), capabilities: [] };
+  }
   return owner?.uid === SERVER_UID
     ? { user: `${owner.uid}:${owner.gid}`, capabilities: [] }
     : { capabilities: TO_GIVE_ROOT_UP };
@@ -179,10 +189,14 @@ async function speaksTls(engine: Engine, image: string, signal: AbortSignal): Pr
 /** How an image's servers are started in the containers we create. */
 export interface ServerStart {
   readonly runsAs: ServerUser;
+  /** Whether the image's data folder belongs to {@link SERVER_UID} already. */
+  readonly ownsFolder: boolean;
   /** Modules that a data node would load twice after CONFIG REWRITE; undefined: none. */
   readonly modules: BundledModules | undefined;
   /** Replaces the image's entry point on data nodes; undefined: the image's own is used. */
   readonly entryPoint: readonly string[] | undefined;
+  /** The same without the relay, for scripts that people read. */
+  readonly exportedEntryPoint: readonly string[] | undefined;
   /**
    * Added to the configuration of data nodes: loads the modules that the image's own command, which ours replaces,
    * would load, as that of redis-stack-server does. May be empty.
@@ -207,10 +221,15 @@ export async function serverStartOf(
   const found = await lookIntoImage(engine, probe, async (containerId): Promise<ServerStart> => {
     const container = await inspectContainer(engine, containerId, signal);
     const modules = await bundledModulesOf(engine, container, signal);
+    const cleaning = modules && cleaningEntryPoint(entrypoint, modules);
+    const relays = cleaning && bundlesAnnouncedSearch(await serverVersionOf(engine, image, signal));
+    const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
     return {
-      runsAs: await serverUserIn(engine, containerId, user, signal),
+      runsAs: await serverUserIn(engine, containerId, user, owner, signal),
+      ownsFolder: owner?.uid === SERVER_UID,
       modules,
-      entryPoint: modules && cleaningEntryPoint(entrypoint, modules),
+      entryPoint: relays ? relayingEntryPoint(cleaning) : cleaning,
+      exportedEntryPoint: cleaning,
       moduleConf: moduleConf(await withScripts(engine, containerId, cmd, signal)),
     };
   });

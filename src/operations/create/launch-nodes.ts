@@ -161,7 +161,7 @@ async function createNode(
   );
   const owner = { uid: SERVER_UID, gid: SERVER_GID };
   // Since Redis 8, the entry point only changes the folder's owner if it contains no configuration file.
-  if (start.runsAs.capabilities.length > 0) {
+  if (!start.ownsFolder) {
     const data = { path: posix.basename(DATA_DIR), mode: 0o755, ...owner };
     await putFiles(engine, containerId, posix.dirname(DATA_DIR), [], { folders: [data], signal });
   }

@@ -68,7 +68,7 @@ export const openCli: Command = async (from, args) => {
   const [{ node, topology }] = chosen;
   const engine = await monitor.connect();
   const entrance = await cliLoginOf(monitor, topology, node);
-  const pty = new NodeTerminal(engine, node, topology.shape === 'cluster', log, entrance);
+  const pty = new NodeTerminal(engine, topology, node, log, entrance);
   window.createTerminal({ name: node.name, pty, iconPath: new ThemeIcon('database') }).show();
 };
 

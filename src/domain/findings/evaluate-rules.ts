@@ -46,6 +46,7 @@ import {
   tooFewMasters,
 } from './failover-readiness';
 import { machineAway, machineStopped, vitalMachine } from './machines';
+import { MISSING_PARTS } from './missing-parts';
 import { NEVER_CONNECTED } from './never-connected';
 import { openSlotsRule } from './open-slots';
 import {
@@ -114,6 +115,7 @@ import {
  */
 export const RULES: Readonly<Record<string, readonly Rule[]>> = {
   containers: [
+    ...MISSING_PARTS,
     exited,
     restarting,
     notListening,
@@ -277,11 +279,15 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Remedy {
   return advise((next && joinTexts([why, next], '. ')) ?? why);
 }
 
-/** An unfinished topology has no findings. One in which nothing runs has only those that say why. */
+/**
+ * An unfinished topology has no findings, and a partial one only those about what it lacks.
+ * One in which nothing runs has only those that say why.
+ */
 function applicable(rules: readonly Rule[], { state, nodes }: TopologySnapshot): readonly Rule[] {
-  if (state !== 'complete') return [];
+  const always = rules.filter(({ id }) => MISSING_PARTS.some((rule) => rule.id === id));
+  if (state !== 'complete') return state === 'partial' ? always : [];
   const isStopped = nodes.every((n) => n.container.state === 'exited' || n.container.state === 'created');
   return isStopped
-    ? rules.filter(({ id }) => [exited.id, modulesTwice.id, outOfMemory.id].includes(id))
+    ? [...always, ...rules.filter(({ id }) => [exited.id, modulesTwice.id, outOfMemory.id].includes(id))]
     : rules;
 }

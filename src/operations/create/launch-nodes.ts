@@ -3,9 +3,10 @@ import { type ContainerSettings, createContainer, limitsFrom, startContainer } f
 import { thisCreator } from '../../docker/creator';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files';
-import { LABEL, writeNodeLabels, writeTopologyLabels } from '../../docker/labels';
+import { writeNodeLabels } from '../../docker/labels';
 import { exitReport } from '../../docker/logs';
 import { networkAddresses } from '../../docker/networks';
+import { writeVolumeLabels } from '../../docker/node-volumes';
 import { demandHolder } from '../../docker/shared-network';
 import { DATA_CONF, DATA_DIR, type PlannedNode } from '../../domain/create/plan-topology';
 import type { OperationContext } from '../../domain/operation-context';
@@ -27,6 +28,8 @@ interface LaunchOptions {
   readonly spec: Spec;
   /** Identifies the topology file it is created from, if any. */
   readonly file?: string | undefined;
+  /** The image to run, if it is not what the spec's tag means now. */
+  readonly image?: string | undefined;
   readonly network: string;
   readonly nodes: readonly PlannedNode[];
   readonly start: ServerStart;
@@ -119,25 +122,26 @@ async function createNode(
 ): Promise<string> {
   const { spec, topologyId, network, start, containers } = what;
   const topology = { topology: topologyId, name: spec.name, file: what.file, machine: node.machine };
+  const labels = writeNodeLabels({
+    ...topology,
+    shape: spec.shape,
+    node: node.name,
+    role: node.role,
+    index: node.index,
+    shard: node.shard,
+    port: node.port,
+    nodes: what.nodes.length,
+    addition: what.addition,
+    creator: thisCreator(),
+    spec,
+  });
   const containerId = await createContainer(
     engine,
     {
       name: node.container,
-      image: spec.image,
+      image: what.image ?? spec.image,
       command: node.command,
-      labels: writeNodeLabels({
-        ...topology,
-        shape: spec.shape,
-        node: node.name,
-        role: node.role,
-        index: node.index,
-        shard: node.shard,
-        port: node.port,
-        nodes: what.nodes.length,
-        addition: what.addition,
-        creator: thisCreator(),
-        spec,
-      }),
+      labels,
       ...(holder
         ? { joinNetworkOf: holder }
         : {
@@ -151,10 +155,7 @@ async function createNode(
       volume: {
         name: node.volume,
         target: DATA_DIR,
-        labels: {
-          ...writeTopologyLabels(topology),
-          ...(what.addition === undefined ? {} : { [LABEL.addition]: what.addition }),
-        },
+        labels: writeVolumeLabels(labels, containers),
       },
     },
     signal,

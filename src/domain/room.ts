@@ -45,6 +45,29 @@ export function memoryOf(info: ReadonlyMap<string, string>): Memory {
   };
 }
 
+/** A server that evicts stays within this share of its limit, on either side. */
+const FULL_WITHIN = 0.1;
+
+/** Whether a server has a limit that is no lower than another's, and does the same when it reaches it. */
+export const hasSameRoom = (memory: Memory, other: Memory): boolean =>
+  other.limit > 0 && memory.limit >= other.limit && memory.policy === other.policy;
+
+/** A replica needs about this much more than its master: its own backlog and buffers. In bytes. */
+const REPLICA_BYTES = 2 ** 20;
+
+/** Whether a replica holds no more than a master with its limit can have held. */
+export const fitsLikeItsMaster = ({ used, limit }: Memory): boolean =>
+  used <= limit * (1 + FULL_WITHIN) + REPLICA_BYTES;
+
+/**
+ * Whether nodes are parts of one cache that is full, which is its normal state: whatever is added to it displaces other
+ * keys, and slots that arrive are no different.
+ */
+export const isFullCache = (target: Memory, sources: readonly Memory[]): boolean =>
+  target.policy !== 'noeviction' &&
+  sources.every((source) => hasSameRoom(target, source)) &&
+  [target, ...sources].some(({ used, limit }) => used >= limit * (1 - FULL_WITHIN));
+
 /** Sizes are estimates, and hash tables grow in steps, so this share of the incoming data has to stay free. */
 const MARGIN = 0.05;
 

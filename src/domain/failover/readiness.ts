@@ -1,7 +1,7 @@
 import { isLoopback } from '../addresses';
 import { formatBytes } from '../format';
 import { serverFacts } from '../parse/info';
-import { memoryOf, whenFull } from '../room';
+import { fitsLikeItsMaster, hasSameRoom, memoryOf, whenFull } from '../room';
 import { differingSettings, differingUsers, type ServerSettings } from '../server-settings';
 import { type Text, text } from '../text';
 import type { NodeRef } from './failover-plan';
@@ -95,20 +95,33 @@ function loginProblem(follower: Participant, to: Participant): Text | undefined 
       );
 }
 
-/** What a replica would evict or reject as master. These settings have no effect until it is one. */
+/**
+ * What a replica would evict or reject as master, because its limit is tighter than its master's. The replica of a full
+ * master is always a little beyond their common limit, and that is no loss that the failover causes.
+ * @param master undefined if it is lost; its limit then shows only in how much the replica holds
+ */
+export function memoryLoss({ name, info }: Participant, master: Participant | undefined): Text | undefined {
+  const memory = memoryOf(info);
+  if (memory.limit === 0 || memory.used <= memory.limit) return undefined;
+  if (master ? hasSameRoom(memory, memoryOf(master.info)) : fitsLikeItsMaster(memory)) return undefined;
+  return text(
+    '{0} uses {1}, but as master it has to stay within its maxmemory of {2}. {3}',
+    name,
+    formatBytes(memory.used),
+    formatBytes(memory.limit),
+    whenFull(memory),
+  );
+}
+
+/** Whether a replica is beyond its limit, and may find nothing to evict as master. */
+export function mayStayFull({ info }: Participant): boolean {
+  const { used, limit, policy } = memoryOf(info);
+  return limit > 0 && used > limit && !policy.startsWith('allkeys-');
+}
+
+/** Why a replica would reject writes as master. These settings have no effect until it is one. */
 export function writeLosses({ name, info, config }: Participant, replicas: number): Text[] {
   const losses: Text[] = [];
-  const memory = memoryOf(info);
-  if (memory.limit > 0 && memory.used > memory.limit)
-    losses.push(
-      text(
-        '{0} uses {1}, but as master it has to stay within its maxmemory of {2}. {3}',
-        name,
-        formatBytes(memory.used),
-        formatBytes(memory.limit),
-        whenFull(memory),
-      ),
-    );
   const needed = Number(config?.get('min-replicas-to-write') ?? 0);
   if (needed > replicas && config?.get('min-replicas-max-lag') !== '0')
     losses.push(

@@ -5,6 +5,8 @@ import {
   accessLosses,
   differenceRemarks,
   followProblem,
+  mayStayFull,
+  memoryLoss,
   type Participant,
   replicationUser,
   writeLosses,
@@ -33,7 +35,7 @@ interface Roles<Node = FailoverNode> {
 export interface Readiness {
   /** Of the new master, before the failover. */
   readonly memory: Memory;
-  /** False if the user has accepted that the new master may reject writes. */
+  /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
   readonly isWritable: boolean;
   /** Replicas that cannot follow it, which the user has accepted. */
   readonly stranded: readonly FailoverNode[];
@@ -42,6 +44,7 @@ export interface Readiness {
 
 /**
  * Checks that a replica can do the job of a master, and that the other nodes can follow it. Changes nothing.
+ * @param willBe the replica as it will be by then, for a check ahead of time
  * @throws Failure if a planned failover would break replication; LossRefused; Cancelled, and connection errors
  */
 export async function checkReadiness(
@@ -49,8 +52,9 @@ export async function checkReadiness(
   topology: TopologySnapshot,
   { master, to, others }: Roles,
   operation: OperationContext,
+  willBe: (replica: Participant) => Participant = (replica) => replica,
 ): Promise<Readiness> {
-  const next = await examine(to);
+  const next = willBe(await examine(to));
   // Our own nodes share a network, and cluster nodes are connected to each other already.
   const mustProbe = topology.origin === 'discovered' && topology.shape !== 'cluster';
   const followers = await settleAll(
@@ -70,7 +74,12 @@ export async function checkReadiness(
       next: text('Nothing was changed.'),
     });
   const old = master && followers[0]?.facts;
-  const unwritable = writeLosses(next, followers.length - problems.length);
+  const tooFull = memoryLoss(next, old);
+  const unwritable = [
+    ...(tooFull ? [tooFull] : []),
+    ...writeLosses(next, followers.length - problems.length),
+  ];
+  const isWritable = unwritable.length === 0 && !mayStayFull(next);
   refuseLoss(
     operation,
     [...unwritable, ...(old ? accessLosses(old, next) : []), ...problems],
@@ -83,10 +92,10 @@ export async function checkReadiness(
     );
   return {
     memory: memoryOf(next.info),
-    isWritable: unwritable.length === 0,
+    isWritable,
     stranded: followers.filter(({ problem }) => problem).map(({ node }) => node),
     remarks: [
-      ...(unwritable.length > 0 ? [text('Whether {0} accepts writes was not checked.', to.name)] : []),
+      ...(isWritable ? [] : [text('Whether {0} accepts writes was not checked.', to.name)]),
       ...problems,
       ...(old ? differenceRemarks(old, next) : []),
       ...unchecked,
@@ -100,10 +109,11 @@ export async function checkFailover(
   topology: TopologySnapshot,
   { master, to, others }: Roles<NodeRef>,
   operation: OperationContext,
+  willBe?: (replica: Participant) => Participant,
 ): Promise<void> {
   const handle = await connectNodes(monitor, topology, operation);
   const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
-  await checkReadiness(monitor, topology, roles, operation).catch((error: unknown) => {
+  await checkReadiness(monitor, topology, roles, operation, willBe).catch((error: unknown) => {
     throw explained(text('{0} could not be checked', topology.name), error);
   });
 }

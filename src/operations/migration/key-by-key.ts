@@ -29,11 +29,13 @@ import {
   waitForLateGossip,
   waitUntilAwake,
 } from './migration-node';
+import type { MigrationRoom } from './migration-room';
 import type { MigrationControl } from './running-migrations';
 import { type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
 
 interface KeyByKey {
   readonly acceptLoss: boolean;
+  readonly room: Pick<MigrationRoom, 'isCache'>;
   readonly login: Login | undefined;
   /** The longest that one call may block a source, in ms. */
   readonly budgetMs: number;
@@ -52,7 +54,7 @@ interface KeyByKey {
  */
 export async function moveKeyByKey(
   flows: readonly SlotTransfer[],
-  { budgetMs, topology, acceptLoss, ...context }: KeyByKey,
+  { budgetMs, topology, acceptLoss, room, ...context }: KeyByKey,
 ): Promise<number> {
   const sources = [...new Set(flows.map((transfer) => transfer.source))];
   await Promise.all(sources.map(demandOneDatabase));
@@ -62,7 +64,14 @@ export async function moveKeyByKey(
         .filter(({ kind }) => kind !== 'returned')
         .map(
           async (transfer) =>
-            [transfer, await readLimits(transfer.source, transfer.target, acceptLoss)] as const,
+            [
+              transfer,
+              await readLimits(
+                transfer.source,
+                transfer.target,
+                acceptLoss || room.isCache(transfer.target.id),
+              ),
+            ] as const,
         ),
     ),
   );

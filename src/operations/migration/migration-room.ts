@@ -8,6 +8,7 @@ import {
   evictionReport,
   fullReport,
   importOverhead,
+  isFullCache,
   type Memory,
   roomProblem,
 } from '../../domain/room';
@@ -32,6 +33,8 @@ export class MigrationRoom {
   /** The first reading of each node, by id. */
   readonly #before = new Map<string, Memory>();
   readonly #targets = new Set<string>();
+  /** The targets on which evictions are expected. */
+  readonly #caches = new Set<string>();
 
   constructor(
     monitor: EngineMonitor,
@@ -64,8 +67,9 @@ export class MigrationRoom {
     for (const [id, memory] of memories) {
       const incoming = withKeys.filter(({ to }) => to === id);
       if (incoming.length === 0 || acceptLoss) continue;
-      const problemWith = await this.#limitsOf(id, memory);
       const sources = incoming.flatMap(({ from }) => memories.get(from) ?? []);
+      if (isFullCache(memory, sources)) this.#caches.add(id);
+      const problemWith = await this.#limitsOf(id, memory);
       const overhead = importOverhead(memory, sources);
       // Measuring takes time, and is needless if all that the sources hold would fit.
       const atMost = sources.reduce((sum, { used }) => sum + used, overhead);
@@ -77,9 +81,14 @@ export class MigrationRoom {
     for (const { to } of withKeys) this.#targets.add(to);
   }
 
+  /** Whether {@link demand} found a target to be part of a full cache, which makes room by itself. */
+  isCache(id: string): boolean {
+    return this.#caches.has(id);
+  }
+
   /**
    * What memory limits have cost since {@link demand}.
-   * @returns `unexpected` if a target evicted keys or is full although the user had not accepted that
+   * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
    * @throws NoRoute, NoReply, ServerError
    */
   async losses(): Promise<{ reports: Text[]; unexpected: boolean }> {
@@ -94,7 +103,8 @@ export class MigrationRoom {
       if (evicted) reports.push(evicted);
       const full = isTarget ? fullReport(name, after) : undefined;
       if (full) reports.push(full);
-      if (isTarget && (evicted || full) && !this.#operation.acceptLoss) unexpected = true;
+      const isLoss = full ?? (isTarget && !this.#caches.has(id) && evicted);
+      if (isLoss && !this.#operation.acceptLoss) unexpected = true;
     }
     return { reports, unexpected };
   }
@@ -130,9 +140,12 @@ export class MigrationRoom {
         limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
       })),
     );
-    return (bytes) =>
-      containers.map(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit)).find(Boolean) ??
-      roomProblem(this.#nodes.of(id).name, memory, bytes);
+    const inContainers = (bytes: number): Text | undefined =>
+      containers.map(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit)).find(Boolean);
+    // A cache grows no further than its maxmemory.
+    if (this.#caches.has(id))
+      return (bytes) => inContainers(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
+    return (bytes) => inContainers(bytes) ?? roomProblem(this.#nodes.of(id).name, memory, bytes);
   }
 
   /** @param sizes the slots of the sources that have been measured, which this adds to */

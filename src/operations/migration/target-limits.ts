@@ -37,7 +37,7 @@ const ANSWER_MS = 10_000;
 export async function readLimits(
   source: MigrationNode,
   target: MigrationNode,
-  acceptLoss: boolean,
+  mayEvict: boolean,
 ): Promise<TargetLimits> {
   const [[theirs], [value, its], memory] = await Promise.all([
     source.control.batch([['MODULE', 'LIST']], ANSWER_MS),
@@ -55,7 +55,7 @@ export async function readLimits(
   const present = modulesIn(its);
   return {
     valueBytes: limit(setting(value, 'proto-max-bulk-len')),
-    memoryBytes: limit(acceptLoss && memory.policy !== 'noeviction' ? undefined : memory.limit),
+    memoryBytes: limit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
     lackingModules: modulesIn(theirs).filter((name) => !present.includes(name)),
   };
 }

@@ -1,0 +1,83 @@
+// A cache is full most of its life. Whatever is done to it evicts some keys, which is reported, and no reason to refuse.
+import { afterAll, expect, test } from 'vitest';
+import { LossRefused } from '../../../src/domain/loss';
+import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import type { Shape, Spec } from '../../../src/domain/spec';
+import { render } from '../../../src/domain/text';
+import { observedRole } from '../../../src/domain/topology';
+import { runFailover } from '../../../src/operations/failover/run-failover';
+import { moveSlots } from '../../../src/operations/migration/move-slots';
+import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { tags } from '../../bench/reshard/slot-data';
+import { cli, succeed } from '../cli/command-line';
+import { Bed, node, work } from '../create/bed';
+import { ATOMIC, master, moveOf } from '../migration/ground';
+
+const bed = new Bed();
+afterAll(() => bed.dispose());
+
+const FILL =
+  "for i = 1, 500 do redis.call('SET', KEYS[1] .. i, string.rep('x', 1000), 'EX', 9999) end return 1";
+
+const create = async (shape: Shape, image: string, policy: string, changes: Partial<Spec>) =>
+  bed.create(
+    await bed.spec(shape, image, { maxmemoryMb: 8, extraConfig: [`maxmemory-policy ${policy}`], ...changes }),
+  );
+
+/** Writes 10 MB into one slot, or as much as the server takes. */
+async function fill(at: NodeSnapshot, slot = 0): Promise<void> {
+  const connection = await bed.monitor.connectionTo(at.id);
+  for (let i = 0; i < 20; i++) await connection.batch([['EVAL', FILL, '1', `{${tags()[slot]}}${i}-`]]);
+  await bed.run(at, 'WAIT', '1', '500');
+  expect(await bed.run(at, 'INFO', 'all')).toMatch(/evicted_keys:[1-9]|errorstat_OOM/);
+}
+
+test.each(['allkeys-lru', 'volatile-lru', 'noeviction'])(
+  'a full master with %s is replaced, also when it is dead',
+  async (policy) => {
+    const t = await create('replication', 'redis:8.0', policy, { replicas: 1 });
+    const [first, second] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
+    await fill(first);
+    expect(await runFailover(bed.monitor, t.id, undefined, work())).toMatchObject({ to: second.name });
+    await fill(second);
+    await succeed('kill', t.name, second.name);
+    await succeed('failover', t.name, '--yes');
+    expect(await bed.run(first, 'ROLE')).toContain('master');
+  },
+);
+
+test('a replica that holds far more than its limit is not promoted unasked when its master is dead', async () => {
+  const t = await create('replication', 'redis:8.0', 'allkeys-lru', { replicas: 1 });
+  const [first, second] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
+  await fill(first);
+  await bed.run(second, 'CONFIG', 'SET', 'maxmemory', '4mb');
+  await succeed('kill', t.name, first.name);
+  const { code, stderr } = await cli('failover', t.name, '--yes');
+  expect(stderr).toContain('maxmemory of 4.0 MB');
+  expect(code).toBe(1);
+});
+
+test.each(ATOMIC)('slots of a full cluster move with both methods, on %s', async (image) => {
+  const t = await create('cluster', image, 'allkeys-lru', { replicasPerMaster: 0 });
+  const [from, to] = [master(t, 0), master(t, 1)];
+  await fill(to, 8000);
+  const move = (slot: number, method: 'atomic' | 'keyByKey') =>
+    moveSlots(bed.monitor, new Migrations(), t.id, [moveOf(from, to, [slot])], { method }, work());
+  for (const [slot, method] of (['atomic', 'keyByKey'] as const).entries()) {
+    await fill(from, slot);
+    const { remarks } = await move(slot, method);
+    expect(remarks.map((remark) => render(remark)).join()).toMatch(
+      new RegExp(`${to.name} evicted [\\d,]+ keys`),
+    );
+    expect(await bed.run(to, 'SET', `{${tags()[slot]}}`, 'new')).toBe('OK');
+  }
+  await fill(from, 2);
+  await bed.run(to, 'CONFIG', 'SET', 'maxmemory', '7mb');
+  await expect(move(2, 'keyByKey')).rejects.toThrow(LossRefused);
+});
+
+test('a drill on a full cache loses no write', async () => {
+  const t = await create('replication', 'redis:8.0', 'allkeys-lru', { replicas: 1 });
+  await fill(node(t, (n) => observedRole(n) === 'master'));
+  await succeed('drill', t.name, '--fault', 'kill', '--max-lost', '0');
+});

@@ -1,4 +1,5 @@
 import { describeProgress, isBeingWired } from './exercise/progress';
+import { describeMissing } from './findings/missing-parts';
 import { causesIn, type Finding } from './findings/rule';
 import {
   containerHealth,
@@ -15,6 +16,7 @@ import { countSlots, formatSlots } from './slots/slot-ranges';
 import type { Health, Level, TopologySnapshot } from './snapshot';
 import { joinTexts, type Text, text } from './text';
 import {
+  isAloneByChoice,
   isMasterElsewhere,
   masterOf,
   observedRole,
@@ -92,6 +94,9 @@ function exerciseHealth(snapshot: TopologySnapshot, progress: Text): Health {
 
 function healthSoFar(snapshot: TopologySnapshot): Health {
   if (snapshot.state === 'creating') return health('pending', text('Being created'));
+  const { name, missing, nodes } = snapshot;
+  if (missing && (missing.network || missing.holder || !nodes.some((n) => n.container.state === 'running')))
+    return health('error', describeMissing(name, missing));
   if (snapshot.nodes.length === 0) return health('warning', text('Only its network or volumes remain'));
   if (snapshot.state === 'incomplete') return health('warning', text('Its creation was not finished'));
   if (snapshot.state === 'partial') return health('warning', text('Some of its containers are missing'));
@@ -152,8 +157,9 @@ function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure
     (s) => !s.replicas.some((r) => observedRole(r) === 'replica' && nodeHealth(r, snapshot).level === 'ok'),
   );
   const meantToHave = snapshot.nodes.some((n) => n.intended === 'replica');
-  if (meantToHave && bare.length > 0) {
-    const names = bare.map((s) => s.master?.name ?? '').join(', ');
+  const lacking = bare.filter(({ master }) => !(master && isAloneByChoice(master, snapshot)));
+  if (meantToHave && lacking.length > 0) {
+    const names = lacking.map((s) => s.master?.name ?? '').join(', ');
     const what = text('no replica in sync for {0}', names);
     return { level: 'warning', sentence: joinTexts([served, what, ...trouble.texts], '; ') ?? served };
   }
@@ -162,7 +168,8 @@ function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure
   }
   return {
     level: 'ok',
-    sentence: meantToHave ? text('{0}; every master has a replica in sync', served) : served,
+    sentence:
+      meantToHave && bare.length === 0 ? text('{0}; every master has a replica in sync', served) : served,
   };
 }
 

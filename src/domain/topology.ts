@@ -320,3 +320,12 @@ export const usesTls = ({ spec, nodes }: Told): boolean =>
 /** Whether its servers also require a certificate from clients. Those we create never do. */
 export const requiresClientCertificates = ({ nodes }: Pick<Told, 'nodes'>): boolean =>
   nodes.some((node) => node.tls === 'mutual');
+
+/** Whether a topology has the nodes that the user asked for here. Having few of them is then no fault. */
+export const hasChosenNodes = ({ origin, exercise }: TopologySnapshot): boolean =>
+  origin === 'created' && exercise === undefined;
+
+/** Whether the user gave a cluster's master no replica, or removed the last one. */
+export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
+  hasChosenNodes(snapshot) &&
+  !snapshot.nodes.some(({ id, shard }) => shard === master.shard && id !== master.id);

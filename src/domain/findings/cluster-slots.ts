@@ -3,7 +3,7 @@ import { advise, type Remedy, repairWith } from '../repair/repair';
 import { countSlots, formatSlots, rangesWhere } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { isMasterElsewhere, nodeAt } from '../topology';
+import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../topology';
 import { majorityIsLost } from './cluster-membership';
 import {
   type ClusterMember,
@@ -247,7 +247,7 @@ function replicaCounts(snapshot: TopologySnapshot): { master: ClusterMember; rep
 export const bareMaster: Rule = {
   id: 'bare-master',
   summary: 'A master has no replica',
-  severities: ['warning'],
+  severities: ['warning', 'info'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
   afterMs: 10_000,
   find: (snapshot) => {
@@ -262,6 +262,7 @@ export const bareMaster: Rule = {
       .filter(({ absent }) => !absent.some(({ container }) => container.machineIsAway))
       .map(({ node, absent }) => ({
         about: node.id,
+        ...(isAloneByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
         why: text('If it fails, no replica can take over, and its slots are not served.'),
         nodes: [node.id],

@@ -2,7 +2,7 @@ import { entranceWords, loginFault, PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_CO
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { ownSlots } from '../topology';
+import { hasChosenNodes, ownSlots } from '../topology';
 import { membersIn } from './cluster-views';
 import { brokenLinks } from './replication-links';
 import { evidenceLine, idsOf, type Match, type Rule, shardsIn, someNames } from './rule';
@@ -197,7 +197,7 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
 export const noReplica: Rule = {
   id: 'no-replica',
   summary: 'Sentinels monitor a master that has no replica',
-  severities: ['warning'],
+  severities: ['warning', 'info'],
   repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
@@ -208,6 +208,7 @@ export const noReplica: Rule = {
     return [
       {
         about: only.id,
+        ...(hasChosenNodes(snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', only.name),
         why: text('If the master fails, the sentinels have no replica to promote.'),
         nodes: [only.id],
@@ -253,7 +254,7 @@ export const failoverDisabled: Rule = {
 export const tooFewMasters: Rule = {
   id: 'too-few-masters',
   summary: 'A cluster has replicas, but too few masters to elect one',
-  severities: ['warning'],
+  severities: ['warning', 'info'],
   repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
@@ -267,6 +268,7 @@ export const tooFewMasters: Rule = {
     return [
       {
         about: 'cluster',
+        ...(hasChosenNodes(snapshot) && { severity: 'info' }),
         what: text('No replica can be elected: fewer than 3 masters serve slots'),
         why: text(
           'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',

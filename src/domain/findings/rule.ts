@@ -43,6 +43,8 @@ export interface Match {
   readonly evidence: readonly EvidenceLine[];
   readonly remedy: Remedy;
   readonly explains?: readonly Symptoms[];
+  /** A repair that is made only if it is asked for by name: another finding explains this one, or the user chose it. */
+  readonly withheld?: Repair;
 }
 
 export interface Finding extends Match {
@@ -54,8 +56,6 @@ export interface Finding extends Match {
   readonly since: number;
   /** The id of the finding that explains this one. That finding has no cause itself. */
   readonly causedBy?: string;
-  /** The repair that it would offer if no other finding explained it. */
-  readonly withheld?: Repair;
 }
 
 export interface Rule {

@@ -2,10 +2,11 @@ import { entranceWords, isBelow, type LoginFault, loginFault, type MonitoredEvid
 import { formatDuration } from '../format';
 import { DISK_MESSAGES, meaningOf } from '../logs/known-messages';
 import { configSaveErrorLine } from '../logs/log-causes';
-import { advise, repairWith } from '../repair/repair';
+import { advise, type Repair, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
+import type { SentinelSpec } from '../spec';
 import { type Text, text } from '../text';
-import { masterOf, observedRole } from '../topology';
+import { hasChosenNodes, masterOf, observedRole } from '../topology';
 import {
   evidenceLine,
   idsOf,
@@ -192,7 +193,7 @@ const LONGEST_FAILOVER_MS = 3_600_000;
 export const oddTimes: Rule = {
   id: 'odd-times',
   summary: 'The sentinels’ timeouts are far too short or too long',
-  severities: ['warning'],
+  severities: ['warning', 'info'],
   repairs: ['setSentinelTimes'],
   afterMs: 5000,
   find: (snapshot) => {
@@ -204,6 +205,17 @@ export const oddTimes: Rule = {
     );
     const [first] = odd;
     if (!first) return [];
+    const spec = sentinelSpecOf(snapshot);
+    const isChosen = odd.every(
+      ({ m }) => m.downAfterMs === spec?.downAfterMs && m.failoverTimeoutMs === spec.failoverTimeoutMs,
+    );
+    const repair: Repair = {
+      kind: 'setSentinelTimes',
+      sentinels: odd.map((o) => o.node.id),
+      masterName: first.m.name,
+      downAfterMs: 5000,
+      failoverTimeoutMs: 60_000,
+    };
     return [
       {
         about: first.m.name,
@@ -218,13 +230,13 @@ export const oddTimes: Rule = {
             `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
           ),
         ),
-        remedy: repairWith({
-          kind: 'setSentinelTimes',
-          sentinels: odd.map((o) => o.node.id),
-          masterName: first.m.name,
-          downAfterMs: 5000,
-          failoverTimeoutMs: 60_000,
-        }),
+        ...(isChosen
+          ? {
+              severity: 'info',
+              remedy: advise(text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')),
+              withheld: repair,
+            }
+          : { remedy: repairWith(repair) }),
         explains: [{ rules: ['settings-differ'], on: odd.map((o) => o.node.id) }],
       },
     ];
@@ -248,6 +260,9 @@ function wordsFor({ downAfterMs, failoverTimeoutMs }: MonitoredEvidence): Text |
   return undefined;
 }
 
+const sentinelSpecOf = ({ spec }: TopologySnapshot): SentinelSpec | undefined =>
+  spec?.shape === 'sentinel' ? spec : undefined;
+
 const asksTooMuch = (view: SentinelView): boolean => view.quorum > knownSentinels(view);
 
 export const quorumTooLarge: Rule = {
@@ -264,6 +279,7 @@ export const quorumTooLarge: Rule = {
     if (!first) return [];
     const count = knownSentinels(first.view);
     const present = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+    const chosen = sentinelSpecOf(snapshot)?.quorum;
     return [
       {
         about: 'sentinels',
@@ -289,7 +305,7 @@ export const quorumTooLarge: Rule = {
             kind: 'setQuorum',
             sentinels: idsOfSentinels(wrong),
             masterName: first.view.masterName,
-            quorum: Math.floor(count / 2) + 1,
+            quorum: chosen !== undefined && chosen <= count ? chosen : Math.floor(count / 2) + 1,
           }),
       },
     ];
@@ -329,7 +345,7 @@ export const tilt: Rule = {
 export const tooFewSentinels: Rule = {
   id: 'too-few-sentinels',
   summary: 'There are fewer than three sentinels',
-  severities: ['warning'],
+  severities: ['warning', 'info'],
   repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
@@ -340,6 +356,7 @@ export const tooFewSentinels: Rule = {
     return [
       {
         about: 'sentinels',
+        ...(hasChosenNodes(snapshot) && { severity: 'info' }),
         what:
           most === 1
             ? text('There is only one sentinel; at least 3 are needed')

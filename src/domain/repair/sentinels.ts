@@ -358,7 +358,10 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
   return repair.kind === 'setQuorum' ? guardQuorum(repair, planned, snapshot) : planned;
 }
 
-/** A lower quorum hides that sentinels are missing, and lets each of those that are cut off start a failover. */
+/**
+ * A lower quorum hides that sentinels are missing, and lets each of those that are cut off start a failover. In a
+ * topology that was created here we know them all, and the quorum that the user wanted.
+ */
 function guardQuorum(
   { quorum, masterName, sentinels }: Extract<Repair, { kind: 'setQuorum' }>,
   planned: RepairPlan,
@@ -367,7 +370,10 @@ function guardQuorum(
   const current = Math.max(
     ...sentinelNodes(snapshot, sentinels).map((s) => sentinelViewOf(s, masterName)?.quorum ?? 0),
   );
-  if (quorum >= current) return planned;
+  const { spec, nodes } = snapshot;
+  const majority = Math.floor(nodes.filter(({ intended }) => intended === 'sentinel').length / 2) + 1;
+  const isRight = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
+  if (quorum >= current || isRight) return planned;
   return {
     kind: 'choose',
     question: text(

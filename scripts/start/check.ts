@@ -1,5 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { launchBrowser } from '../../test/lab/editor/browser';
+import { loadWorkbench } from '../../test/lab/editor/load-page';
 import { type EditorServer, workbenchUrl } from '../../test/lab/editor/server';
 import { webviewHolding } from '../../test/lab/editor/webview';
 import { Workbench } from '../../test/lab/editor/workbench';
@@ -29,18 +30,19 @@ async function look(
   const workbench = new Workbench(page);
   let trouble: string | undefined;
   try {
-    await page.goto(workbenchUrl(server));
+    await loadWorkbench(page, workbenchUrl(server));
     if (expectSample) {
       say('waiting for the sample to be healthy in VS Code');
       await workbench.treeRow(healthySampleRow).waitFor();
       await workbench.expand(healthySampleRow);
       const dashboard = await webviewHolding(page, '.deck', healthyWithinMs);
       await dashboard.getByRole('button', { name: 'Stop and Remove' }).waitFor();
-      const rate = await dashboard
+      await dashboard
         .locator('.deck')
-        .getByText(/[1-9]\d\d\/s/)
-        .textContent();
-      say(`the dashboard has opened and shows commands at ${rate}`);
+        .getByText(/[1-9]\d*\/s/)
+        .first()
+        .waitFor();
+      say('the dashboard has opened and shows sample traffic');
     } else {
       await workbench.openContainer('Redis Topologies');
       // Without a sample, the tree shows either a welcome text or the user's own topologies.

@@ -25,8 +25,8 @@ test('npm start -- --check does all that a first user needs, and cleans up', asy
       stdout.match(new RegExp(`^\\s*${SAMPLE}-\\d+\\s.*\\b(master|replica)\\b.*\\b[0-9a-f]{12}\\b`, 'gm')),
     ).toHaveLength(3);
     expect(stdout).toMatch(/healthy.*2 of 2 replicas in sync.*3 of 3 sentinels agree/);
-    // The first second also has the writes of the 1,000 sample keys.
-    expect(stdout).toMatch(/the dashboard has opened and shows commands at (?:[1-9]|\d,\d)\d\d\/s/);
+    // The rate depends on the machine; the journey about sample traffic checks it.
+    expect(stdout).toContain('the dashboard has opened and shows sample traffic');
     await ground.gone(SAMPLE);
   } finally {
     await ground.dispose();

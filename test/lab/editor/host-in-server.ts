@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { Page } from 'playwright-core';
 import { launchBrowser } from './browser';
 import type { EditorVersion } from './install';
+import { loadWorkbench } from './load-page';
 import { type EditorServer, startServer, workbenchUrl } from './server';
 
 const suitesEndWithinMs = 10 * 60_000;
@@ -68,7 +69,7 @@ async function exitOf(
       ['extensionDevelopmentPath', remote(extension)],
       ['extensionTestsPath', remote(tests)],
     ] as const;
-    await page.goto(workbenchUrl(server, { folder, payload }));
+    await loadWorkbench(page, workbenchUrl(server, { folder, payload }));
     return await exit;
   } finally {
     clearTimeout(timer);

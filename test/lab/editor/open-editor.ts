@@ -4,6 +4,7 @@ import type { Browser } from 'playwright-core';
 import { resultsDir } from '../paths';
 import { messageOf } from '../say';
 import { launchBrowser } from './browser';
+import { loadWorkbench } from './load-page';
 import { type EditorServer, type ServerOptions, startServer, workbenchUrl } from './server';
 import { Workbench } from './workbench';
 
@@ -40,7 +41,7 @@ export async function openEditor(options: EditorOptions = {}): Promise<Editor> {
     page.setDefaultTimeout(options.waitMs ?? 15_000);
     const pageErrors: string[] = [];
     page.on('console', (message) => message.type() === 'error' && pageErrors.push(message.text()));
-    await page.goto(workbenchUrl(server, { folder: options.folder }));
+    await loadWorkbench(page, workbenchUrl(server, { folder: options.folder }));
     await page.locator('.monaco-workbench .activitybar').waitFor({ timeout: 60_000 });
     const opened = browser;
     const close = async (): Promise<void> => {

@@ -94,7 +94,7 @@ function normalized(name: string, value: unknown): unknown {
  * Cuts a list off after as many wrong items as are reported. All our lists are of strings, and the schema overflows the
  * stack if it finds a hundred thousand problems.
  */
-function untilProblems(list: readonly unknown[]): readonly unknown[] {
+export function untilProblems(list: readonly unknown[]): readonly unknown[] {
   let wrong = 0;
   const last = list.findIndex((item) => typeof item !== 'string' && ++wrong === MOST_PROBLEMS);
   return last < 0 ? list : list.slice(0, last + 1);

@@ -13,7 +13,16 @@ function info(shape: ConnectionInfo['shape'], name: string): ConnectionInfo {
   const at = { host: name, port: 6379 };
   const map = [{ inside: at, outside: at }];
   return {
-    ...{ shape, masterName: name, nodes: [at, at], sentinels: [at], natMap: map, sentinelMap: map },
+    ...{
+      shape,
+      masterName: name,
+      nodes: [at, at],
+      sentinels: [at],
+      natMap: map,
+      containerMap: [],
+      lacksUsers: false,
+      sentinelMap: map,
+    },
     ...{ user: name, readOnly: false, password: true, tls: true, onlyOn: undefined },
   };
 }

@@ -16,6 +16,7 @@ import { errorMessage, Failure } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { Secrets } from '../domain/secrets';
 import type { Spec } from '../domain/spec';
+import type { Text } from '../domain/text';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../monitor/reachability';
 import { createTopology, type LoadData } from '../operations/create/create-topology';
 import { fetchImage } from '../operations/create/inspect-image';
@@ -23,6 +24,7 @@ import { removeByLabel } from '../operations/remove-topology';
 import { accessForPrograms, type ProgramAccess } from './access';
 import type { Application } from './application';
 import { demandFreePorts, removeTopology, secretsFor, withFreePorts } from './create';
+import { searchWarning } from './search-warning';
 import { prepareSeed, type Seed } from './seed';
 
 /** A topology that is removed when it is no longer used, even if this process is killed. */
@@ -31,6 +33,8 @@ export interface TemporaryTopology {
   readonly access: ProgramAccess;
   /** Whether its servers announce addresses that do not work on this machine. */
   readonly needsAddressMap: boolean;
+  /** What will not work in it. */
+  readonly warning: Text | undefined;
   /** Removes the topology and its data. @throws Failure; whoever creates the next one tries again */
   remove(operation: OperationContext): Promise<void>;
   /** Instead of removing it, makes it an ordinary topology, which stays. @throws Failure */
@@ -96,7 +100,9 @@ export async function createTemporary(
     const needsAddressMap = allMapped(access.info).length > 0 && !(await reachesContainers(app.monitor, id));
     // Programs that pass the map on to their client find one in either layout.
     const variables = { ...(spec.shape === 'sentinel' && { [NAT_MAP_VARIABLE]: '{}' }), ...access.variables };
-    return { id, access: { ...access, variables }, needsAddressMap, remove, keep };
+    const topology = app.monitor.store.get(id);
+    const warning = topology && (await searchWarning(app.monitor, topology, operation.signal));
+    return { id, access: { ...access, variables }, needsAddressMap, warning, remove, keep };
   } catch (error) {
     // Should that fail too, whoever creates the next topology tries again.
     await remove(unstoppable).catch((failed: unknown) =>

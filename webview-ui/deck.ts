@@ -219,13 +219,23 @@ function unfinished(state: Exclude<TopologyState, 'complete'>, scene: Scene): De
         ),
       };
     case 'partial':
+      if (scene.snapshot.missing)
+        return {
+          tone: 'warning',
+          says,
+          aside: [actionButton('startAll', scene, 'primary'), actionButton('removeTopology', scene)],
+          cells: told(
+            [t('What happened'), t('Containers were removed, but their volumes are still there.')],
+            [t('What to do'), t('Start all nodes: they are rebuilt with their data.')],
+          ),
+        };
       return {
         tone: 'warning',
         says,
         aside: [actionButton('removeTopology', scene)],
         cells: told(
           [t('What happened'), t('Its creation was interrupted, or containers were removed.')],
-          [t('What to do'), t('Remove the topology, then create it again.')],
+          [t('What to do'), t('Remove it, which deletes its data, and create it again.')],
         ),
       };
   }

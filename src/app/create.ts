@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { capabilities } from '../domain/capabilities';
+import { startableNodes } from '../domain/capabilities';
 import { errorMessage, Failure } from '../domain/failure';
 import { formatDuration } from '../domain/format';
 import { NEVER, type OperationContext } from '../domain/operation-context';
@@ -122,15 +122,20 @@ export async function bringUp(
   // A new topology needs no lock: nobody else knows it yet.
   if (!there) return act(operation);
   if (password !== undefined && there.state === 'complete') await demandPassword(app, there, password);
-  const starting = there.nodes.filter((node) => capabilities(node).includes('startable'));
+  const starting = startableNodes(there);
   const shown = {
     doing: text('Bringing up {0}', spec.name),
-    exclusive: await needPromotionFirst(
-      monitor,
-      starting.map((node) => ({ node, topology: there })),
-    ),
+    exclusive:
+      there.missing !== undefined ||
+      (await needPromotionFirst(
+        monitor,
+        starting.map((node) => ({ node, topology: there })),
+      )),
   };
-  return runOperation(app, there, shown, operation, act);
+  const result = await runOperation(app, there, shown, operation, act);
+  // Without containers, its password could not be read before.
+  if (password !== undefined && there.state !== 'complete') await demandPassword(app, there, password);
+  return result;
 }
 
 /** @throws Failure if applications could not log in to an existing topology with this password */
@@ -141,7 +146,7 @@ async function demandPassword(
 ): Promise<void> {
   if ((await monitor.credentials.loginOf(id, 'app'))?.password === password) return;
   throw new Failure(text('{0} already exists, and does not have this password', name), {
-    next: text('Leave out the password, or remove the topology first.'),
+    next: text('Leave out the password, or remove the topology first, which deletes its data.'),
   });
 }
 
@@ -186,11 +191,13 @@ export function creationSummary(
 }
 
 /** What removing a topology deletes, line by line. */
-export function removalSummary({ nodes, spec }: TopologySnapshot): Text[] {
-  const volumes = new Set(nodes.flatMap(({ container }) => container.volumeName ?? []));
+export function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
+  const all = [...nodes, ...(missing?.nodes ?? [])];
+  const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
+  const volumes = new Set(all.flatMap(({ container }) => container.volumeName ?? []));
   const networks = [...new Set(nodes.flatMap(({ container }) => container.networkName ?? []))];
   return [
-    text('Containers: {0}', nodes.length + (sharesNetwork(spec) ? 1 : 0)),
+    text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
     text('Volumes and their data: {0}', volumes.size),
     text('Network: {0}', networks.length === 0 ? text('none') : networks.join(', ')),
     text(''),

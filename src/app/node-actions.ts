@@ -13,6 +13,7 @@ import {
   restartNodes,
   startNodes,
   stopNodes,
+  toRebuild,
   unpauseNodes,
 } from '../operations/lifecycle';
 import {
@@ -55,7 +56,7 @@ interface NodeAction {
 export const NODE_ACTIONS = {
   /**
    * Not exclusive, so that a node killed during an operation can be started again; the exception is a start that would
-   * first have to promote another node.
+   * first have to promote another node, or to create what was removed.
    */
   start: {
     able: 'startable',
@@ -64,7 +65,11 @@ export const NODE_ACTIONS = {
     doing: (who) => text('Starting {0}', who),
     done: (who) => text('Started {0}', who),
     gathers: ['start'],
-    isExclusive: needPromotionFirst,
+    isExclusive: (monitor, nodes) =>
+      toRebuild(
+        monitor,
+        nodes.map(({ node }) => node.id),
+      ).length > 0 || needPromotionFirst(monitor, nodes),
   },
   /** Graceful: servers may save first. */
   stop: {

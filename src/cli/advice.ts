@@ -61,7 +61,7 @@ const REMEDIES: Readonly<Partial<Record<FailureAction, (topology: string) => str
   chooseImage: () => 'Choose another image with --image.',
   choosePorts: () => 'Choose another first port with --port.',
   finishTopology: (name) => `To finish it: redis-topology-lab up ${name}`,
-  removeTopology: (name) => `To remove it: redis-topology-lab down ${name}`,
+  removeTopology: (name) => `To remove it and delete its data: redis-topology-lab down ${name}`,
   openDashboard: (name) => `To see its state: redis-topology-lab status ${name}`,
   enterPassword: () => `Give the password with ${PASSWORD_SOURCES}.`,
 };

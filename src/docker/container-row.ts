@@ -32,6 +32,8 @@ export interface ContainerRow {
   readonly ports: readonly ContainerPort[];
   /** Has no network of its own: its ports are those of the engine's host. */
   readonly hostNetwork: boolean;
+  /** The id of the container whose network it shares, if any. */
+  readonly joins?: string | undefined;
   /** Its command as one line. May contain secrets: inspect it, but never show or store it. */
   readonly command: string;
   /** ms since 1970. */
@@ -106,6 +108,7 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
     networks: Object.keys(info.NetworkSettings?.Networks ?? {}),
     ports: ports(info),
     hostNetwork: info.HostConfig?.NetworkMode === 'host',
+    joins: /^container:([0-9a-f]{64})$/.exec(info.HostConfig?.NetworkMode ?? '')?.[1],
     command: info.Command ?? '',
     createdAt: info.Created * 1000,
   };

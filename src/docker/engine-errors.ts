@@ -171,7 +171,7 @@ const RULES: readonly Rule[] = [
   {
     said: /no space left on device/i,
     next: text(
-      'The engine has run out of disk space. Remove what you do not need ("docker system prune"), then try again.',
+      'The engine has run out of disk space. Remove what you do not need ("docker system prune"), then try again. Do not add --volumes: that deletes backups and the data of stopped topologies.',
     ),
     remedies: ['retry', 'showLog'],
   },

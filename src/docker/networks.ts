@@ -260,6 +260,21 @@ export async function reconnectNetworks(
   for (const [name, endpoint] of networks) await connectNetwork(engine, containerId, name, endpoint);
 }
 
+/**
+ * Connects a stopped container to the network that now has this name, in place of the one that had it before.
+ * @throws Failure
+ */
+export async function moveToNetwork(
+  engine: Engine,
+  containerId: string,
+  network: string,
+  endpoint: NetworkEndpoint,
+): Promise<void> {
+  const former = (await attachedNetworks(engine, containerId)).get(network);
+  if (former) await disconnectNetworks(engine, containerId, new Map([[network, former]]));
+  await connectNetwork(engine, containerId, network, endpoint);
+}
+
 export interface NetworkRow {
   readonly id: string;
   readonly name: string;

@@ -15,6 +15,7 @@ import {
   stopContainer,
 } from './containers';
 import { type Engine, request } from './engine';
+import { hasImage, inspectImage } from './images';
 import { hasOurLabels, writeTopologyLabels } from './labels';
 import { startServer } from './start-server';
 import { createVolume, hasVolume, removeVolume } from './volumes';
@@ -100,6 +101,30 @@ export async function replaceContainer(
     throw error;
   }
   return { id: made, rollback, commit: () => removeSetAside(engine, name) };
+}
+
+/**
+ * Replaces a stopped node's container with one that shares the network of another holder. If this is interrupted, the
+ * node is left with its volume, from which it is rebuilt.
+ * @throws Failure
+ */
+export async function rejoinHolder(engine: Engine, id: string, holderId: string): Promise<void> {
+  const old = await inspectContainer(engine, id);
+  const name = old.Name.replace(/^\//, '');
+  const same = sameOptions(old, {});
+  const isTagMoved =
+    !(await hasImage(engine, old.Config.Image)) ||
+    (await inspectImage(engine, old.Config.Image)).id !== old.Image;
+  const options = {
+    ...same,
+    name,
+    Image: isTagMoved ? old.Image : old.Config.Image,
+    HostConfig: { ...same.HostConfig, NetworkMode: `container:${holderId}` },
+  };
+  await removeContainer(engine, id, undefined, true);
+  await request(engine, text('Container {0} could not be recreated', name), (abortSignal) =>
+    engine.docker.createContainer({ ...options, abortSignal }),
+  );
 }
 
 const notAsBefore = (name: string, because: unknown, error: unknown): Failure =>

@@ -22,12 +22,12 @@ interface HolderOptions {
   readonly publishOn: string;
 }
 
-/** Creates the container whose network the nodes will share, without starting it. @throws Failure, Cancelled */
+/** Creates the container whose network the nodes will share, without starting it. @returns its id @throws Failure, Cancelled */
 export async function createHolder(
   engine: Engine,
   { topology, image, network, ports, publishOn }: HolderOptions,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string> {
   const { subnet, gateway } = await networkAddresses(engine, network, signal);
   const options = {
     name: holderName(topology.name),
@@ -43,7 +43,7 @@ export async function createHolder(
     network: { name: network, ip: hostAddresses(subnet, gateway)(0), aliases: [] },
     publish: [...ports.data, ...ports.sentinels].map((port) => ({ port, hostIp: publishOn })),
   };
-  await createContainer(engine, options, signal);
+  return createContainer(engine, options, signal);
 }
 
 const isUp = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
@@ -67,8 +67,8 @@ export async function demandHolder(
       text('The container {0}, whose network the nodes share, was removed', holderName(name)),
       {
         next: text(
-          'The data is still in the volumes of the nodes. Copy what you need, then create {0} again.',
-          name,
+          'The data is still in the volumes of the nodes. Use {0} to rebuild it.',
+          userAction('startAll'),
         ),
       },
     );

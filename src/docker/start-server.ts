@@ -34,9 +34,10 @@ export async function startServer(engine: Engine, id: string, signal?: AbortSign
   const modules = container.State.Running ? undefined : await bundledModulesOf(engine, container, signal);
   if (modules)
     await editFile(engine, id, modules.configFile, (conf) => withoutBundled(conf, modules.from), signal);
-  if (container.State.Status === 'exited')
-    await editFile(engine, id, NODES_CONF, withMastersShardIds, signal);
   const node = readNodeLabels(container.Config.Labels ?? {});
+  // A new container of ours may have the volume of an earlier one.
+  if (container.State.Status === 'exited' || (node?.shape === 'cluster' && !container.State.Running))
+    await editFile(engine, id, NODES_CONF, withMastersShardIds, signal);
   if (node && sharesNetwork(node.spec) && container.HostConfig.NetworkMode?.startsWith('container:')) {
     const { facts: holder } = await demandHolder(engine, node, signal);
     if (holder.state !== 'paused') await startHolder(engine, holder.id);
@@ -100,8 +101,8 @@ export async function stopServer(engine: Engine, id: string, signal?: AbortSigna
   return stopped;
 }
 
-/** Changes a file, if it exists. */
-async function editFile(
+/** Changes a file, if it exists. @throws Failure, Cancelled */
+export async function editFile(
   engine: Engine,
   id: string,
   path: string,

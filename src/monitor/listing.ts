@@ -5,19 +5,20 @@ import { isCreatorGone } from '../docker/creator';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { readFile } from '../docker/files';
-import { LABEL, readTopologyLabels, type TopologyLabels } from '../docker/labels';
-import { listTopologyNetworks } from '../docker/networks';
+import { LABEL, type NodeLabels, readTopologyLabels, type TopologyLabels } from '../docker/labels';
 import { markStranded } from '../docker/shared-network';
-import { listBackups, listTopologyVolumes } from '../docker/volumes';
+import { listBackups } from '../docker/volumes';
 import type { AppliedRecord } from '../domain/apply/applied-record';
-import { COMPLETE_MARK, DATA_DIR } from '../domain/create/plan-topology';
+import { COMPLETE_MARK, DATA_CONF, DATA_DIR } from '../domain/create/plan-topology';
 import { type InterruptedDrill, readDrillRecord } from '../domain/drill/interrupted-drill';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
+import { wasConnected } from '../domain/rebuild/node-files';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { ContainerExits } from './container-exits';
 import type { Discovery } from './discovery/discovery';
 import { readExercises } from './exercise-volumes';
+import { findGaps, type Gaps, listRemains, type Remains } from './missing-parts';
 import type { Store } from './store';
 import { type LabeledNode, markHolders, topologiesOf } from './topologies-from-labels';
 
@@ -36,8 +37,11 @@ interface ListingOptions {
 /** Events arrive in bursts. All that arrive within this time share one listing. ms */
 const SETTLE_MS = 40;
 
-/** A topology without containers is shown only after it has been in that state for this long, ms. */
+/** A topology with neither containers nor data is shown only after it has been in that state for this long, ms. */
 const BARE_MS = 3000;
+
+/** A volume that is removed with its container is gone within this time, ms. */
+const FOLLOW_MS = 1000;
 
 /** How soon to list again if containers known to have exited are still listed as running, ms. */
 const BEHIND_MS = 200;
@@ -59,6 +63,8 @@ const EXAMINED_WITHIN_MS = 1500;
 
 type Rows = readonly ContainerRow[];
 
+const NO_REMAINS: Remains = { networks: [], volumes: [] };
+
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
   readonly #options: ListingOptions;
@@ -73,7 +79,9 @@ export class Listing {
   readonly #unmarked = new Map<string, number>();
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
-  #remains: readonly TopologyLabels[] = [];
+  #remains: Remains = NO_REMAINS;
+  /** The volumes of nodes that had no container in the last listing. */
+  #leftVolumes: readonly string[] = [];
   /** Undefined if the next listing has to read them. */
   #applied: Promise<ReadonlyMap<string, AppliedRecord>> | undefined;
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
@@ -99,7 +107,7 @@ export class Listing {
     this.#joined.clear();
     this.#unmarked.clear();
     this.#exits.clear();
-    this.#remains = [];
+    this.#remains = NO_REMAINS;
     this.#applied = undefined;
     this.#options.discovery.use(engine);
   }
@@ -162,7 +170,7 @@ export class Listing {
     const engine = this.#engine;
     if (!engine) return;
     const [remains, { saved: backups, unfinished }] = await Promise.all([
-      findRemains(engine, this.#options.now()),
+      listRemains(engine),
       listBackups(engine),
     ]);
     if (this.#engine === engine) {
@@ -213,7 +221,7 @@ export class Listing {
     const listed = await markStranded(engine, containers, this.#making);
     await this.#readMarks(engine, listed);
     await readExercises(engine, store, listed);
-    const bare = await this.#bareRemains(engine, listed);
+    const gaps = await this.#findGaps(engine, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
     discovery.look(discovery.enabled ? rows : [], this.#curious || isLookedAt());
@@ -230,7 +238,8 @@ export class Listing {
       engine: engine.id,
       unseenMachines: engine.absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
-      remains: bare,
+      remains: this.#bareRemains(listed, gaps),
+      gaps,
       applied,
     });
     store.setTopologies(
@@ -245,24 +254,45 @@ export class Listing {
   }
 
   /**
-   * Remains of topologies that have had no containers for a while. Read again each time, as they may be in the process
-   * of being removed.
+   * What was removed from topologies. If anything seems to be, the networks and volumes are read again: they may be
+   * about to follow their containers, or be newer than the last full listing.
    */
-  async #bareRemains(engine: Engine, rows: Rows): Promise<TopologyLabels[]> {
+  async #findGaps(engine: Engine, rows: Rows): Promise<Map<string, Gaps>> {
+    const seesAll = engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
+    const find = () => {
+      const gaps = findGaps(rows, this.#remains, seesAll);
+      for (const id of this.#making) gaps.delete(id);
+      return gaps;
+    };
+    if (find().size > 0 || this.#bare(rows).length > 0) this.#remains = await listRemains(engine);
+    const gaps = find();
+    // The removal of a volume causes no listing.
+    const volumes = [...gaps.values()].flatMap((one) => one.volumes.map(({ volume }) => volume));
+    if (volumes.some((volume) => !this.#leftVolumes.includes(volume))) this.soon(FOLLOW_MS);
+    this.#leftVolumes = volumes;
+    return gaps;
+  }
+
+  /** The labels of the networks and volumes whose topologies have no containers. */
+  #bare(rows: Rows): TopologyLabels[] {
     const alive = new Set(rows.map((r) => r.labels?.topology));
-    const isBare = ({ topology }: TopologyLabels) => !alive.has(topology) && !this.#making.has(topology);
-    if (!this.#remains.some(isBare)) {
-      this.#bareSince.clear();
-      return [];
-    }
-    this.#remains = await findRemains(engine, this.#options.now());
-    const bare = this.#remains.filter(isBare);
+    const old = this.#remains.networks.filter((n) => this.#options.now() - n.createdAt > YOUNG_MS);
+    return [...old, ...this.#remains.volumes]
+      .flatMap(({ labels }) => readTopologyLabels(labels) ?? [])
+      .filter(({ topology }) => !alive.has(topology) && !this.#making.has(topology));
+  }
+
+  /** Remains of topologies without containers: at once if they may hold data, otherwise after a while. */
+  #bareRemains(rows: Rows, gaps: ReadonlyMap<string, Gaps>): TopologyLabels[] {
+    const bare = this.#bare(rows);
     const now = Date.now();
     for (const id of [...this.#bareSince.keys()]) {
       if (!bare.some((r) => r.topology === id)) this.#bareSince.delete(id);
     }
     for (const { topology } of bare) if (!this.#bareSince.has(topology)) this.#bareSince.set(topology, now);
-    const lasting = bare.filter((r) => now - (this.#bareSince.get(r.topology) ?? now) >= BARE_MS);
+    const lasting = bare.filter(
+      ({ topology }) => gaps.has(topology) || now - (this.#bareSince.get(topology) ?? now) >= BARE_MS,
+    );
     if (lasting.length < bare.length) this.soon(BARE_MS);
     return lasting;
   }
@@ -289,15 +319,13 @@ export class Listing {
     );
     await Promise.all(
       open.map(async ({ labels, facts }) => {
-        const mark = await readFile(engine, facts.id, `${DATA_DIR}/${COMPLETE_MARK}`).catch(
-          (error: unknown) => {
-            this.#options.log.debug(
-              `the marker file of ${facts.name} could not be read: ${errorMessage(error)}`,
-            );
-            return undefined;
-          },
-        );
-        if (mark === undefined) {
+        const isMarked = await showsCompletion(engine, labels, facts.id).catch((error: unknown) => {
+          this.#options.log.debug(
+            `the marker file of ${facts.name} could not be read: ${errorMessage(error)}`,
+          );
+          return false;
+        });
+        if (!isMarked) {
           this.#unmarked.set(facts.id, now);
           return;
         }
@@ -315,6 +343,16 @@ export class Listing {
 }
 
 /**
+ * Whether a node's volume shows that its creation was finished. If the first node is gone with the mark, it counts that
+ * the next one was connected to the others: only a seed comes after that, and then every node has the mark.
+ */
+async function showsCompletion(engine: Engine, labels: NodeLabels, containerId: string): Promise<boolean> {
+  if (await readFile(engine, containerId, `${DATA_DIR}/${COMPLETE_MARK}`)) return true;
+  if (labels.addition !== undefined || labels.index === 0 || labels.spec?.seeded) return false;
+  return wasConnected((await readFile(engine, containerId, DATA_CONF))?.toString() ?? '');
+}
+
+/**
  * The container with a drill's record exits by itself, with code 0, when the drill's window is gone. When it is removed
  * normally, it is killed instead.
  */
@@ -327,10 +365,3 @@ const interruptedDrills = (rows: Rows): InterruptedDrill[] =>
 
 /** A newer network may belong to a topology whose containers are about to be created. ms */
 const YOUNG_MS = 60_000;
-
-/** The networks and volumes labeled with a topology's id. @throws Failure, Cancelled */
-async function findRemains(engine: Engine, now: number): Promise<TopologyLabels[]> {
-  const [networks, volumes] = await Promise.all([listTopologyNetworks(engine), listTopologyVolumes(engine)]);
-  const old = networks.filter((n) => now - n.createdAt > YOUNG_MS);
-  return [...old, ...volumes].flatMap(({ labels }) => readTopologyLabels(labels) ?? []);
-}

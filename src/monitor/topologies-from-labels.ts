@@ -2,10 +2,17 @@ import type { ContainerRow } from '../docker/container-row';
 import type { NodeLabels, TopologyLabels } from '../docker/labels';
 import { type AppliedRecord, recordedSpec } from '../domain/apply/applied-record';
 import { specNow } from '../domain/scaling/sizes';
-import type { ContainerFacts, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type {
+  ContainerFacts,
+  JoiningNode,
+  MissingParts,
+  NodeSnapshot,
+  TopologySnapshot,
+} from '../domain/snapshot';
 import { nodeCount, type Shape, type Spec } from '../domain/spec';
 import { unaskedAnswer } from './discovery/discovered-topologies';
 import { isDouble } from './discovery/discovery';
+import { type Gaps, missingNode } from './missing-parts';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 
@@ -28,6 +35,8 @@ interface ListingContext {
   readonly now: number;
   /** Topologies that still have networks or volumes. Without containers, that is all that is left of them. */
   readonly remains: readonly TopologyLabels[];
+  /** What was removed from topologies, by id. */
+  readonly gaps?: ReadonlyMap<string, Gaps>;
   /** The specs of topologies that were changed since their creation, by id. */
   readonly applied?: ReadonlyMap<string, AppliedRecord>;
 }
@@ -54,7 +63,10 @@ export function topologiesOf(rows: readonly ContainerRow[], context: ListingCont
     family.push({ ...row, labels: row.labels });
     families.set(row.labels.topology, family);
   }
-  const remains = new Map(context.remains.map((r) => [r.topology, r]));
+  // Not every volume of a topology names its file.
+  const remains = new Map(
+    [...context.remains, ...context.remains.filter((r) => r.file)].map((r) => [r.topology, r]),
+  );
   const bare = [...remains.values()].filter(
     (r) => !families.has(r.topology) && !context.making.has(r.topology),
   );
@@ -88,6 +100,7 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
   const isMissingSome = state === 'complete' && members.length < createdCount(members);
   const record = context.applied?.get(id);
   const names = members.map(({ labels }) => labels.node);
+  const missing = state === 'creating' ? undefined : missingParts(id, joining, context);
   return {
     id,
     name: first?.labels.name ?? joining[0]?.labels.name ?? id,
@@ -99,10 +112,27 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
     ...(record?.unfinished && { unfinishedChange: record.unfinished }),
     state,
     nodes: members.map((row) => nodeOf(id, row, previous, context.now)),
+    ...(missing && { missing }),
     ...(isMissingSome && context.unseenMachines.length > 0 && { unseenMachines: context.unseenMachines }),
     ...(joining.length === 0 ? {} : { joining: joining.map((row) => joiningNode(id, row, context)) }),
     revision: (previous?.revision ?? 0) + 1,
   };
+}
+
+/** Nodes that are being added or removed have volumes without containers too, but are not missing. */
+function missingParts(
+  id: string,
+  joining: readonly LabeledRow[],
+  { gaps, adding, applied }: ListingContext,
+): MissingParts | undefined {
+  const { volumes = [], network = false, holder = false } = gaps?.get(id) ?? {};
+  const unfinished = new Set([...adding, ...joining.map(({ labels }) => labels.addition)]);
+  const leaving = applied?.get(id)?.unfinished?.leaving ?? [];
+  const nodes = volumes
+    .filter(({ addition, volume }) => !unfinished.has(addition) && !leaving.includes(volume))
+    .sort((a, b) => a.volume.localeCompare(b.volume, 'en', { numeric: true }))
+    .map(missingNode);
+  return nodes.length > 0 || network || holder ? { nodes, network, holder } : undefined;
 }
 
 /** How many nodes were created for a topology, including those that were removed from it later. */
@@ -111,19 +141,23 @@ function createdCount(members: readonly LabeledRow[]): number {
   return [...groups.values()].reduce((sum, nodes) => sum + nodes, 0);
 }
 
-/** What remains if a window crashed before creating the first container, or during removal. */
+/** What remains if all containers were removed, or if a window crashed before creating the first. */
 function bareTopology({ topology, name, file }: TopologyLabels, context: ListingContext): TopologySnapshot {
   const revision = (context.previous.get(topology)?.revision ?? 0) + 1;
+  const missing = missingParts(topology, [], context);
+  const labeled = context.gaps?.get(topology)?.volumes.flatMap(({ labels }) => (labels ? [{ labels }] : []));
+  const spec = context.applied?.get(topology)?.spec ?? whatItIs(labeled ?? [], true).spec;
   return {
     id: topology,
     name,
     origin: 'created',
-    shape: 'replication',
+    shape: spec?.shape ?? 'replication',
     engine: context.engine,
     file,
-    spec: undefined,
+    spec,
     state: 'partial',
     nodes: [],
+    ...(missing && { missing }),
     revision,
   };
 }
@@ -191,7 +225,7 @@ export function byMembership<T extends LabeledNode>(
  * topology makes it a Sentinel one). Sizes are counted, because removals leave no label.
  */
 export function whatItIs(
-  members: readonly LabeledNode[],
+  members: readonly Pick<LabeledNode, 'labels'>[],
   complete: boolean,
 ): { shape: Shape | undefined; spec: Spec | undefined } {
   // Not by creation time, which changes when a container is replaced.

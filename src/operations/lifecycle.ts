@@ -9,19 +9,24 @@ import type { Engine } from '../docker/engine';
 import { demandHolder, stopIdleHolder } from '../docker/shared-network';
 import { startServer, stopServer } from '../docker/start-server';
 import { throwIfCancelled } from '../domain/failure';
+import { refuseLoss } from '../domain/loss';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { sharesNetwork } from '../domain/spec';
-import { type Text, text } from '../domain/text';
+import { joinTexts, type Text, text } from '../domain/text';
+import { userAction } from '../domain/user-actions';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import {
   handOverBeforeRestart,
+  lossByStopping,
   promoteBeforeStart,
   saveRoleBeforeStop,
   secondMaster,
 } from './failover/keep-newest-copy';
 import { replicasAhead } from './failover/newest-snapshot';
+import { rebuildTopology } from './rebuild/rebuild-topology';
 import type { Remark } from './remark';
+import { discardSyncSnapshots } from './sync-snapshot';
 import { confirmStarted } from './verify/node-states';
 import { forEachLimit, NotYet, waitUntil } from './wait';
 
@@ -68,7 +73,7 @@ async function each(
 
 /**
  * Starts the nodes' containers and returns once the engine has started them. A master that would come back with less
- * data than its replicas is started as a replica.
+ * data than its replicas is started as a replica. What they need and was removed is created again.
  * @throws Failure, Cancelled
  */
 export async function startNodes(
@@ -77,8 +82,11 @@ export async function startNodes(
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const starting = (name: string) => text('Starting {0}', name);
+  if (nodeIds.length > 0) await monitor.relist();
+  for (const topology of toRebuild(monitor, nodeIds)) await rebuild(monitor, topology, operation);
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
   const stopped = await notRunning(monitor, nodeIds, operation.signal);
+  await discardSyncSnapshots(monitor, stopped);
   const first = await replicasAhead(monitor, stopped);
   const rest = stopped.filter((id) => !first.includes(id));
   if (first.length > 0) await each(monitor, first, operation, starting, startServer);
@@ -91,6 +99,60 @@ export async function startNodes(
   }
   await each(monitor, rest, operation, starting, startServer);
   return remarks;
+}
+
+/**
+ * The topologies whose missing parts have to be there before these nodes start. If no data node runs, that includes
+ * nodes that stay stopped: their volumes may hold the newest data.
+ */
+export function toRebuild({ store }: EngineMonitor, nodeIds: readonly string[]): TopologySnapshot[] {
+  const isWanted = ({ id }: NodeSnapshot) => nodeIds.includes(id);
+  return store.topologies.filter(({ nodes, missing, state }) => {
+    if (!missing) return false;
+    if (missing.nodes.some(isWanted)) return true;
+    const isDown = !nodes.some((node) => node.intended !== 'sentinel' && isUp(node));
+    return nodes.some(isWanted) && (missing.network || missing.holder || (isDown && state === 'complete'));
+  });
+}
+
+const isUp = ({ container: { state } }: NodeSnapshot): boolean => state === 'running' || state === 'paused';
+
+/**
+ * Creates what was removed from a topology. Nodes that run without their network are stopped first.
+ * @param suggestedImage for a topology of which nothing records the image
+ * @throws Failure, LossRefused, Cancelled
+ */
+export async function rebuild(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  suggestedImage?: string,
+): Promise<void> {
+  const stranded = topology.missing?.network || topology.missing?.holder ? topology.nodes.filter(isUp) : [];
+  const loss = joinTexts(await lossByStopping(monitor, stranded), '. ');
+  refuseLoss(
+    operation,
+    loss ? [loss] : [],
+    text(
+      'The nodes have to restart to get a network again. Stop them, then use {0}.',
+      userAction('startAll'),
+    ),
+  );
+  // Sentinels first, or they would begin a failover.
+  for (const sentinels of stranded.length > 0 ? [true, false] : []) {
+    const some = stranded.filter(({ intended }) => (intended === 'sentinel') === sentinels);
+    await stopNodes(
+      monitor,
+      some.map(({ id }) => id),
+      operation,
+    );
+  }
+  // This needs their logs, which go with containers that are created again.
+  await discardSyncSnapshots(
+    monitor,
+    topology.nodes.map(({ id }) => id),
+  );
+  await rebuildTopology(monitor, topology, operation, suggestedImage);
 }
 
 /** Docker lists a container as running for up to a second after it has exited (monitor/container-exits.ts). ms */

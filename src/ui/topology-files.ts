@@ -59,10 +59,12 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     const topology = topologyOfFile(this.#sessions, name, fileMark(uri))?.topology;
     if (!topology) return [lens(t('Create'), 'redisTopologyLab.upFromFile', uri)];
     const can = new Set(topologyCapabilities(topology));
-    const { id, state } = topology;
+    const { id, state, missing } = topology;
     const lenses = [
       can.has('finishable') && lens(t('Finish Creating'), 'redisTopologyLab.finishTopology', id),
-      state === 'complete' && can.has('startableAll') && lens(t('Start'), 'redisTopologyLab.upFromFile', uri),
+      (state === 'complete' || missing !== undefined) &&
+        can.has('startableAll') &&
+        lens(t('Start'), 'redisTopologyLab.upFromFile', uri),
       state === 'complete' && can.has('stoppableAll') && lens(t('Apply'), 'redisTopologyLab.applyFile', uri),
       can.has('stoppableAll') && lens(t('Stop'), 'redisTopologyLab.stopAll', id),
       lens(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),

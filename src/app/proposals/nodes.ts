@@ -1,3 +1,4 @@
+import { startableNodes } from '../../domain/capabilities';
 import { refuseLoss } from '../../domain/loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
@@ -28,6 +29,19 @@ const CHANGES: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>>
   unpause: ({ container }) => container.state === 'paused',
 };
 
+/** Includes nodes that have to be rebuilt, which stops all others if their network is gone. */
+function nodesToStart(topology: TopologySnapshot, wanted: readonly string[]): NodeSnapshot[] {
+  const { missing } = topology;
+  if (wanted.length === 0 && (missing?.network || missing?.holder)) return startableNodes(topology);
+  const removed = (missing?.nodes ?? []).filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+  const others = wanted.filter((one) => !removed.some(({ name }) => name === one));
+  if (wanted.length > 0 && others.length === 0) return removed;
+  const present = selectContainerNodes(topology, others)
+    .filter(CHANGES.start)
+    .filter(({ container }) => wanted.length > 0 || container.state !== 'paused');
+  return [...present, ...removed];
+}
+
 /**
  * Plans an action on the containers of nodes. If there are remarks, it runs only with `acceptLoss`.
  * @param wanted names or roles; all nodes if empty
@@ -39,9 +53,10 @@ export async function proposeNodeAction(
   action: NodeActionName,
   wanted: readonly string[],
 ): Promise<Proposal<NodesChanged>> {
-  const nodes = selectContainerNodes(topology, wanted)
-    .filter(CHANGES[action])
-    .filter(({ container }) => wanted.length > 0 || action !== 'start' || container.state !== 'paused');
+  const nodes =
+    action === 'start'
+      ? nodesToStart(topology, wanted)
+      : selectContainerNodes(topology, wanted).filter(CHANGES[action]);
   const names = nodes.map(({ name }) => name);
   if (nodes.length === 0) {
     const summary = text('Nothing to do: the nodes are already in that state.');

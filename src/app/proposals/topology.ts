@@ -1,7 +1,8 @@
 import { isNetworkEncrypted } from '../../docker/networks';
-import { capabilities } from '../../domain/capabilities';
+import { startableNodes } from '../../domain/capabilities';
 import { isEncrypted, machineWarnings } from '../../domain/create/placement';
 import { Failure } from '../../domain/failure';
+import { describeMissing } from '../../domain/findings/missing-parts';
 import type { OperationContext } from '../../domain/operation-context';
 import { passwordProblem } from '../../domain/secrets';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -90,20 +91,27 @@ export async function proposeUp(
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
     return { ...proposeCreation(app, spec, password, seed), run: bring };
   }
-  await demandAsRequested(app, present, asked);
+  if (!present.missing) await demandAsRequested(app, present, asked);
   const isIncomplete = present.state === 'incomplete';
-  const stopped = present.nodes.filter((node) => capabilities(node).includes('startable'));
+  const stopped = startableNodes(present);
+  const removed = present.missing && describeMissing(present.name, present.missing);
   return {
     title: isIncomplete ? text('Finishing {0}', spec.name) : text('Bringing up {0}', spec.name),
     remarks: interruptedDrillNotes(app, present.id),
     lines: [
+      ...(removed ? [removed, text('Rebuilding {0}', present.name)] : []),
       ...stopped.map(({ name }) => text('Starting {0}', name)),
       text('Waiting until {0} is ready', spec.name),
     ],
     async run(operation) {
       for (const note of await undoInterruptedDrills(app, present.id, operation)) onNote(note);
       if (isIncomplete) await finishTopology(app, present, operation);
-      return bring(operation);
+      const id = await bring(operation);
+      if (!removed) return id;
+      onNote(text('{0}. {1} was rebuilt around its volumes.', removed, present.name));
+      // Only now is everything about it known.
+      await demandAsRequested(app, app.monitor.store.get(id) ?? present, asked);
+      return id;
     },
   };
 }
@@ -124,7 +132,7 @@ async function demandAsRequested(
   asked: TopologyFields,
 ): Promise<void> {
   const next = text(
-    'Omit these options to use it as it is, change it with “apply”, choose another name, or remove it first.',
+    'Omit these options to use it as it is, change it with “apply”, choose another name, or remove it first, which deletes its data.',
   );
   const others = made ? differingFields(made, asked) : [];
   if (others.length > 0)
@@ -133,7 +141,7 @@ async function demandAsRequested(
   const engine = await monitor.connect();
   if (engine.machines.length > 0 && !(await isNetworkEncrypted(engine, name)))
     throw new Failure(text('{0} already exists, and its network is not encrypted', name), {
-      next: text('Remove the topology, then create it again.'),
+      next: text('Remove it, which deletes its data, and create it again.'),
     });
 }
 

@@ -1,4 +1,4 @@
-import { capabilities } from '../../domain/capabilities';
+import { startableNodes } from '../../domain/capabilities';
 import { assertChecks, type Check } from '../../domain/checks';
 import { Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
@@ -9,7 +9,7 @@ import { nodeCount, type Spec } from '../../domain/spec';
 import { render, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ofName } from '../../monitor/known-topologies';
-import { startNodes } from '../lifecycle';
+import { rebuild, startNodes } from '../lifecycle';
 import { nodeHandles } from '../node-handle';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
@@ -22,8 +22,8 @@ import { choosePorts, createTopology, type LoadData, markComplete, PROOF_MS } fr
 const READY_MS = 60_000;
 
 /**
- * Makes sure that a topology exists and is ready: creates it if there is none with its name, otherwise starts stopped
- * nodes and waits until all checks pass. An existing topology is not changed to match the spec.
+ * Makes sure that a topology exists and is ready: creates it if there is none with its name, otherwise creates what was
+ * removed from it, starts stopped nodes and waits until all checks pass. An existing topology is not changed to match the spec.
  * @param secrets for a new topology; an existing one keeps its own
  * @param file identifies the topology file that asks for it
  * @throws Failure, Cancelled
@@ -45,8 +45,10 @@ export async function bringUp(
     return { id, made: true };
   }
   if (there.state === 'incomplete' && there.spec?.seeded) throw withoutItsData(there);
-  if (there.state !== 'complete') throw notToBringUp(there, there.state);
-  const stopped = there.nodes.filter((node) => capabilities(node).includes('startable'));
+  if (there.state !== 'complete' && !(there.state === 'partial' && there.missing))
+    throw notToBringUp(there, there.state);
+  const stopped = startableNodes(there);
+  if (there.missing) await rebuild(monitor, there, operation, spec.image);
   if (stopped.length > 0) {
     const ids = stopped.map((node) => node.id);
     await startNodes(monitor, ids, operation);
@@ -61,7 +63,11 @@ export async function bringUp(
 const withoutItsData = ({ id, name }: TopologySnapshot): Failure =>
   new Failure(
     text('{0} cannot be finished: its creation was interrupted before all its data was loaded', name),
-    { next: text('Remove it and create it again.'), remedies: ['removeTopology'], about: id },
+    {
+      next: text('Remove it, which deletes its data, and create it again.'),
+      remedies: ['removeTopology'],
+      about: id,
+    },
   );
 
 function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologyState, 'complete'>): Failure {
@@ -74,13 +80,13 @@ function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologySta
       });
     case 'incomplete':
       return new Failure(text('{0} exists, but its creation was not finished', name), {
-        next: text('Finish or remove it first.'),
+        next: text('Finish it first, or remove it, which deletes its data.'),
         remedies: ['finishTopology', 'removeTopology'],
         about: id,
       });
     case 'partial':
       return new Failure(text('{0} exists, but some of its containers are missing', name), {
-        next: text('Remove it first.'),
+        next: text('Remove it, which deletes its data, and create it again.'),
         remedies: ['removeTopology'],
         about: id,
       });
@@ -111,7 +117,7 @@ export async function finishTopology(
         nodeCount(spec),
       ),
       {
-        next: text('Remove it and create it again.'),
+        next: text('Remove it, which deletes its data, and create it again.'),
         remedies: ['removeTopology'],
         about: topologyId,
       },

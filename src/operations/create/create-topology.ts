@@ -11,7 +11,13 @@ import { assertChecks } from '../../domain/checks';
 import { HOST_NAME } from '../../domain/connection-code/connection-info';
 import { knowsRules } from '../../domain/create/acl';
 import { firstOnEachMachine } from '../../domain/create/placement';
-import { COMPLETE_MARK, DATA_DIR, type Plan, planTopology } from '../../domain/create/plan-topology';
+import {
+  COMPLETE_MARK,
+  DATA_DIR,
+  type Plan,
+  type PlannedNode,
+  planTopology,
+} from '../../domain/create/plan-topology';
 import { type SharedPorts, SPARE_PORTS } from '../../domain/create/shared-network';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
@@ -116,7 +122,7 @@ export async function createTopology(
     if (exercise) await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
     if (sharesNetwork(spec)) {
       const topology = { ...network.labels, machine: places[0] };
-      const ports = await sharedPorts(engine, plan);
+      const ports = await sharedPorts(engine, plan.nodes);
       const { publishOn } = containers;
       await createHolder(
         engine,
@@ -136,7 +142,9 @@ export async function createTopology(
     }
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await loadData?.(id, operation);
-    await markComplete(engine, made);
+    // Nothing else shows that the data was loaded, should the first node be removed.
+    if (loadData) for (const node of made) await markComplete(engine, [node]);
+    else await markComplete(engine, made);
     throwIfCancelled(operation.signal);
     proven = true;
     return { id };
@@ -326,13 +334,16 @@ export async function freePortsFor(
 }
 
 /** The ports of the planned nodes, and spare ones after them. @throws Failure when too few are free */
-async function sharedPorts(engine: Engine, { nodes }: Plan): Promise<SharedPorts> {
+export async function sharedPorts(
+  engine: Engine,
+  nodes: readonly Pick<PlannedNode, 'role' | 'port'>[],
+): Promise<SharedPorts> {
   const taken = new Set([...(await takenPorts(engine)), ...nodes.map(({ port }) => port)]);
   const withSpare = async (kind: keyof SharedPorts): Promise<number[]> => {
     const ports = nodes
       .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
       .map(({ port }) => port);
-    for (let i = 0; i < SPARE_PORTS[kind]; i++) {
+    for (let i = 0; i < SPARE_PORTS[kind] && ports.length > 0; i++) {
       const port = await freeRun(engine, taken, Math.max(...ports), 1, 65_535);
       taken.add(port);
       ports.push(port);

@@ -227,7 +227,7 @@ const ROLE_MS = 1500;
  */
 export async function secondMaster(monitor: EngineMonitor, nodeId: string): Promise<Text | undefined> {
   const { node, topology } = monitor.store.findNode(nodeId) ?? {};
-  if (topology?.shape !== 'replication' || node?.container.state !== 'exited') return undefined;
+  if (topology?.shape !== 'replication' || !node || !isStopped({ node, topology })) return undefined;
   const master = (await monitor.askAll(topology.id))?.nodes.find((n) => observedRole(n) === 'master');
   if (!master) return undefined;
   const { follows } = await readStartup(await monitor.connect(), node.container.id);
@@ -283,10 +283,22 @@ async function willFollow(
   if (!master || topology.shape === 'cluster') return false;
   const [follower] = followersWithData(found);
   if (follower && historyOf(follower) !== historyOf(master)) return false;
-  if (!follower && persistence !== 'none') return false;
+  if (!follower && persistence !== 'none' && !missedFailover(found)) return false;
   const steps = new StepLog(operation, monitor.log);
   const { untold } = await rejoinAsReplicas(monitor, topology, [nodeRef(node)], nodeRef(master), steps);
   return untold.length === 0;
+}
+
+/** Whether a node's container was created again around its volume, and has not run yet. */
+const isRebuilt = ({ node, topology }: Found): boolean =>
+  node.container.state === 'created' && topology.state === 'complete';
+
+const isStopped = (found: Found): boolean => found.node.container.state === 'exited' || isRebuilt(found);
+
+/** Whether a replica has become master, and has data. A node that had no container could not be told so. */
+function missedFailover(found: Found): boolean {
+  const master = isRebuilt(found) ? shardFor(found.topology, found.node.id)?.master : undefined;
+  return master?.answer.kind === 'data' && master.answer.replication.former !== undefined && hasKeys(master);
 }
 
 /** The replication id that a master shares with its direct and indirect replicas. */
@@ -317,7 +329,7 @@ const isSilent = (node: NodeSnapshot): boolean => isUp(node) && node.answer.kind
 /** Whether a node is a stopped data node, and another data node may still have data in memory. */
 const isStoppedBesideOthers = ({ node, topology }: Found): boolean =>
   node.intended !== 'sentinel' &&
-  node.container.state === 'exited' &&
+  isStopped({ node, topology }) &&
   topology.nodes.some((other) => other.intended !== 'sentinel' && isUp(other));
 
 /** The data nodes of a node's shard, including the node itself. */
@@ -369,6 +381,7 @@ async function wouldComeBackWithLess(
   if (persistence === 'rdb') return true;
   await monitor.askAll(found.topology.id);
   const now = monitor.store.findNode(found.node.id);
+  if (now && missedFailover(now)) return true;
   const [follower] = now ? followersWithData(now) : [];
   const shard = now && follower && shardFor(now.topology, follower.id);
   if (!shard) return false;

@@ -2,6 +2,7 @@ import type { Engine } from '../../docker/engine';
 import { readBeginning, readFile } from '../../docker/files';
 import { Failure } from '../../domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { snapshotField } from '../../domain/snapshot-fields';
 import { text } from '../../domain/text';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -18,7 +19,14 @@ interface Position {
 interface Stopped {
   readonly node: NodeSnapshot;
   readonly isMaster: boolean;
-  readonly position: Position;
+  /** The same for a master and its replicas. */
+  readonly shard: string | undefined;
+  /** Undefined if it has no snapshot of a replicated data set. */
+  readonly position: Position | undefined;
+  /** When it wrote its snapshot, in seconds since 1970. */
+  readonly savedAt: number | undefined;
+  /** It saves when it is stopped, but is not known to have been. */
+  readonly mayBeOutdated: boolean;
 }
 
 /**
@@ -38,13 +46,11 @@ export async function replicasAhead(monitor: EngineMonitor, nodeIds: readonly st
       await Promise.all(topology.nodes.filter(isData).map((node) => positionOf(engine, node)))
     ).flat();
     for (const master of stopped.filter(({ node, isMaster }) => isMaster && wanted.has(node.id))) {
-      const [ahead] = stopped
-        .filter(({ position }) => position.history === master.position.history)
-        .sort((a, b) => b.position.offset - a.position.offset);
-      if (!ahead || ahead.position.offset <= master.position.offset) continue;
+      const ahead = aheadOf(master, stopped);
+      if (!ahead) continue;
       if (!wanted.has(ahead.node.id))
         throw new Failure(text('{0} was not started: its replicas would lose their data', master.node.name), {
-          why: `${ahead.node.name}: repl-offset ${ahead.position.offset}; ${master.node.name}: ${master.position.offset}`,
+          why: `${ahead.node.name}: repl-offset ${offsetOf(ahead)}; ${master.node.name}: ${offsetOf(master)}`,
           next: text('Start the replicas first.'),
         });
       first.push(ahead.node.id);
@@ -58,40 +64,48 @@ export async function replicasAhead(monitor: EngineMonitor, nodeIds: readonly st
 
 const isData = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';
 
+/** Containers that were created again around their volumes have not run yet. */
 const isDown = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.filter(isData).every(({ container }) => container.state === 'exited');
+  nodes
+    .filter(isData)
+    .every(({ container }) => container.state === 'exited' || container.state === 'created');
 
-/** Empty if it has no snapshot of a replicated data set, or starts with its append-only file instead. */
+/** Empty if it starts with its append-only file. */
 async function positionOf(engine: Engine, node: NodeSnapshot): Promise<Stopped[]> {
   const { id } = node.container;
   const { persistence, snapshotFile, clusterFile, follows } = await readStartup(engine, id);
-  const snapshot = persistence === 'aof' ? undefined : await readBeginning(engine, id, snapshotFile);
-  const position = snapshot && snapshotPosition(snapshot);
-  if (!position) return [];
+  if (persistence === 'aof') return [];
+  const snapshot = await readBeginning(engine, id, snapshotFile);
   const peers = clusterFile && (await readFile(engine, id, clusterFile))?.toString();
-  const isMaster = peers ? /\bmyself,master\b/.test(peers) : follows === undefined;
-  return [{ node, isMaster, position }];
+  const [, ownId, flags = '', masterId] = /^(\S+) \S+ (\S*\bmyself\b\S*) (\S+)/m.exec(peers || '') ?? [];
+  const isMaster = peers ? flags.includes('master') : follows === undefined;
+  const shard = peers ? (isMaster ? ownId : masterId) : String(follows?.port ?? node.port);
+  const savedAt = snapshot && Number(snapshotField(snapshot, 'ctime'));
+  const mayBeOutdated = persistence === 'rdb' && !/^Exited \(0\)/.test(node.container.status);
+  return [
+    { node, isMaster, shard, savedAt, mayBeOutdated, position: snapshot && snapshotPosition(snapshot) },
+  ];
 }
+
+/** The replica whose snapshot has the most beyond that of a master, if any. */
+function aheadOf(master: Stopped, stopped: readonly Stopped[]): Stopped | undefined {
+  const { position, shard, savedAt = 0, mayBeOutdated } = master;
+  // A master that died before it saved has no snapshot, or one from before it became master. Offsets continue across that.
+  const isComparable = (other: Stopped): boolean =>
+    other.position?.history === position?.history ||
+    (mayBeOutdated && other.shard === shard && (other.savedAt ?? 0) >= savedAt);
+  const [ahead] = stopped.filter(isComparable).sort((a, b) => offsetOf(b) - offsetOf(a));
+  return ahead && offsetOf(ahead) > offsetOf(master) ? ahead : undefined;
+}
+
+const offsetOf = ({ position }: Stopped): number => position?.offset ?? 0;
 
 /**
  * Reads `repl-id` and `repl-offset`, which are among the fields at the beginning of a snapshot (rdb.c,
  * rdbSaveInfoAuxFields). A server that has never had a replica or a master does not write them.
  */
 export function snapshotPosition(snapshot: Buffer): Position | undefined {
-  const history = valueAfter(snapshot, 'repl-id');
-  const offset = Number(valueAfter(snapshot, 'repl-offset') ?? Number.NaN);
+  const history = snapshotField(snapshot, 'repl-id');
+  const offset = Number(snapshotField(snapshot, 'repl-offset') ?? Number.NaN);
   return history === undefined || Number.isNaN(offset) ? undefined : { history, offset };
-}
-
-/** A field's value: a short string, or one that looked like a number and was written as 1, 2 or 4 bytes. */
-function valueAfter(snapshot: Buffer, name: string): string | undefined {
-  const field = Buffer.from(`\xfa${String.fromCharCode(name.length)}${name}`, 'latin1');
-  const found = snapshot.indexOf(field);
-  const at = found + field.length;
-  if (found < 0 || at + 5 > snapshot.length) return undefined;
-  const kind = snapshot.readUInt8(at);
-  if (kind < 0x40) return snapshot.toString('latin1', at + 1, at + 1 + kind);
-  if (kind === 0xc0) return String(snapshot.readInt8(at + 1));
-  if (kind === 0xc1) return String(snapshot.readInt16LE(at + 1));
-  return kind === 0xc2 ? String(snapshot.readInt32LE(at + 1)) : undefined;
 }

@@ -32,7 +32,7 @@ import { startNodes, unpauseNodes } from '../lifecycle';
 import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
 import { explained } from '../node-handle';
-import { renewCertificate } from '../tls/topology-certificates';
+import { renewCertificate } from '../tls/renew-certificate';
 import { confirmStarted } from '../verify/node-states';
 import { NotYet, rest, waitUntil } from '../wait';
 import { recreateNode } from './recreate-node';

@@ -1,5 +1,4 @@
 import { X509Certificate } from 'node:crypto';
-import { TLSSocket } from 'node:tls';
 import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files';
@@ -9,21 +8,15 @@ import {
   CA_KEY,
   type Issuer,
   NODE_CERTIFICATE,
-  READ_CERTIFICATES,
   SOON_MS,
   tlsFiles,
 } from '../../domain/create/tls';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
-import type { RenewCertificatesStep } from '../../domain/repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { openClient } from '../../redis/open-client';
 import { SERVER_GID, SERVER_UID } from '../create/inspect-image';
-import { restartNodes } from '../lifecycle';
-import { sendCommands } from '../repair/send-commands';
-import { NotYet, waitUntil } from '../wait';
 import { authority, reachedAt, renewed } from './authority';
 
 /**
@@ -136,18 +129,16 @@ export async function copyCaKey(
 const NO_INDEX = -1;
 
 /**
- * Puts a new certificate for all of a container's addresses into the node's volume, and makes a running server load it.
- * Data nodes reload it on CONFIG SET; sentinels have no CONFIG command and are restarted.
+ * Puts a new certificate for all of a container's addresses into the node's volume.
+ * @returns the certificate
  * @throws Failure, Cancelled
  */
-export async function renewCertificate(
+export async function issueCertificate(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
-  step: RenewCertificatesStep,
+  node: NodeSnapshot,
   operation: OperationContext,
-): Promise<void> {
-  const node = topology.nodes.find((n) => n.id === step.node.id);
-  if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+): Promise<string | undefined> {
   const engine = await monitor.connect();
   const { id, name: container, ip } = node.container;
   const { NetworkSettings } = await inspectContainer(engine, id);
@@ -164,39 +155,5 @@ export async function renewCertificate(
     gid: SERVER_GID,
   }));
   await putFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
-  if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
-  if (step.how === 'reload')
-    await sendCommands(monitor, topology.id, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
-  const issued = files.find(({ path }) => path === NODE_CERTIFICATE);
-  if (issued && (step.how === 'restart' || step.how === 'reload'))
-    await waitUntilServed(monitor, node, issued.content, operation);
-}
-
-/** How long a restarted sentinel may take to accept connections, ms. */
-const SERVED_MS = 15_000;
-
-/** Findings judge the file, but clients get what the server has loaded. @throws Failure, Cancelled */
-async function waitUntilServed(
-  monitor: EngineMonitor,
-  { id, name }: NodeSnapshot,
-  certificate: string,
-  { signal }: OperationContext,
-): Promise<void> {
-  const wanted = new X509Certificate(certificate).fingerprint256;
-  const look = async (): Promise<true | NotYet> => {
-    const target = monitor.targetTo(id);
-    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-    const client = await openClient(target, SERVED_MS).catch(
-      (error: unknown) => new NotYet(errorMessage(error)),
-    );
-    if (client instanceof NotYet) return client;
-    const served = client.stream instanceof TLSSocket ? client.stream.getPeerCertificate() : undefined;
-    client.redis.disconnect();
-    return served?.fingerprint256 === wanted || new NotYet('it presents another certificate');
-  };
-  await waitUntil(text('waiting for {0} to present its new certificate', name), look, {
-    signal,
-    timeoutMs: SERVED_MS,
-    everyMs: 250,
-  });
+  return files.find(({ path }) => path === NODE_CERTIFICATE)?.content;
 }

@@ -2,7 +2,7 @@ import { window } from 'vscode';
 import { createTopology, finishTopology, removalSummary, removeTopology } from '../../app/create';
 import { actOnNodes } from '../../app/node-actions';
 import { listBackups } from '../../docker/volumes';
-import { capabilities } from '../../domain/capabilities';
+import { capabilities, startableNodes } from '../../domain/capabilities';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -109,11 +109,11 @@ export const refreshEngine: Command = ({ monitor, log }) => withViewProgress(log
 const again = (monitor: EngineMonitor) =>
   monitor.store.engine.kind === 'ready' ? monitor.refresh() : monitor.reconnect();
 
-/** Starts all stopped nodes of a topology. */
+/** Starts all stopped nodes of a topology, and rebuilds those that were removed. */
 export const startAll: Command = async (from, args) => {
   const which = text('Select a topology to start');
   const { context, topology } = await pickTopology(from, args, which, 'startableAll');
-  const nodes = topology.nodes.filter((node) => capabilities(node).includes('startable'));
+  const nodes = startableNodes(topology);
   const chosen = nodes.map((node) => ({ node, topology }));
   showRemarks(
     await withViewProgress(context.log, (operation) => actOnNodes(context, 'start', chosen, operation)),

@@ -242,7 +242,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
   });
 });
 
-test('a creation that nobody finished and that lacks a container is shown as such, and can be removed', async () => {
+test('a topology that lacks its first container is shown as such, and can be removed', async () => {
   const t = await bed.create(await bed.spec('replication', 'redis:8.0'));
   const engine = await bed.engine();
   const [first] = t.nodes;
@@ -256,7 +256,7 @@ test('a creation that nobody finished and that lacks a container is shown as suc
   }) as typeof late.monitor;
   await later.refresh();
   const seen = later.store.get(t.id);
-  expect(seen?.state).toBe('partial');
+  expect(seen?.missing?.nodes.map(({ name }) => name)).toEqual([first.name]);
   await removeTopology(later, t.id, work());
   expect(await bed.leftovers(t.id)).toEqual([]);
   later.dispose();

@@ -22,10 +22,10 @@ test('a failure says what, why, what next, and which commands help', () => {
   expect(failureLines(failure, 'shop')).toEqual([
     'shop exists, but its creation was not finished: no reply. Finish or remove it first.',
     'To finish it: redis-topology-lab up shop',
-    'To remove it: redis-topology-lab down shop',
+    'To remove it and delete its data: redis-topology-lab down shop',
   ]);
   expect(failureLines(failure, 'shop (cache)')).toContain(
-    "To remove it: redis-topology-lab down 'shop (cache)'",
+    "To remove it and delete its data: redis-topology-lab down 'shop (cache)'",
   );
 });
 

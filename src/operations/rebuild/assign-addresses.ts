@@ -1,0 +1,69 @@
+import type { Engine } from '../../docker/engine';
+import { readFile } from '../../docker/files';
+import { hostAddresses, isInSubnet, networkAddresses } from '../../docker/networks';
+import { editFile } from '../../docker/start-server';
+import { mentionsIn, withAddresses } from '../../domain/rebuild/node-files';
+import { CLUSTER_FILE, configurationFile } from './left-nodes';
+
+/** A node, with or without a container of its own. */
+export interface Addressee {
+  readonly port: number;
+  readonly isSentinel: boolean;
+  /** The id of a container that has its volume. */
+  readonly access: string;
+  /** The address that its container was given. */
+  readonly address: string | undefined;
+  /** Its server runs, so it keeps its address, and its files are not ours to change. */
+  readonly isUp: boolean;
+}
+
+/**
+ * Gives each node an address in a network, and puts the addresses into the files of those that do not run. A node keeps
+ * the one that the others know, unless the network has another subnet now. May be repeated.
+ * @param reserved addresses of other stopped containers
+ * @returns the addresses by port
+ * @throws Failure, Cancelled
+ */
+export async function assignAddresses(
+  engine: Engine,
+  network: string,
+  nodes: readonly Addressee[],
+  reserved: readonly (string | undefined)[],
+  signal: AbortSignal,
+): Promise<Map<number, string>> {
+  const { subnet, gateway, held } = await networkAddresses(engine, network, signal);
+  const files = nodes.flatMap((node) =>
+    [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])].map((path) => ({
+      node,
+      path,
+    })),
+  );
+  const mentions = [];
+  for (const { node, path } of files)
+    mentions.push(...mentionsIn((await readFile(engine, node.access, path, signal))?.toString() ?? ''));
+
+  const assigned = new Map<number, string>();
+  const taken = new Set([gateway, ...held, ...reserved]);
+  const offer = (port: number, address: string | undefined): void => {
+    if (!address || assigned.has(port) || taken.has(address) || !isInSubnet(address, subnet)) return;
+    assigned.set(port, address);
+    taken.add(address);
+  };
+  for (const { port, address, isUp } of nodes) {
+    if (isUp && address) assigned.set(port, address);
+    else offer(port, address);
+  }
+  for (const { port, address } of mentions)
+    if (nodes.some((node) => node.port === port)) offer(port, address);
+  const nth = hostAddresses(subnet, gateway);
+  for (const { port } of nodes) for (let i = 0; !assigned.has(port); i++) offer(port, nth(i));
+
+  for (const { node, path } of files.filter((file) => !file.node.isUp)) {
+    // A node that follows its own port follows a server outside the topology.
+    const isForeign = (port: number) => port === node.port && path !== CLUSTER_FILE;
+    const edit = (content: string) =>
+      withAddresses(content, ({ port }) => (isForeign(port) ? undefined : assigned.get(port)));
+    await editFile(engine, node.access, path, edit, signal);
+  }
+  return assigned;
+}

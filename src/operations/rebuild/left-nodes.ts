@@ -1,0 +1,98 @@
+import type { Engine } from '../../docker/engine';
+import { readBeginning, readFile } from '../../docker/files';
+import { holdContainer } from '../../docker/helper-container';
+import type { NodeVolume } from '../../docker/node-volumes';
+import { COMPLETE_MARK, DATA_DIR } from '../../domain/create/plan-topology';
+import type { OperationContext } from '../../domain/operation-context';
+import { parseServerVersion, type ServerVersion } from '../../domain/server-version';
+import { snapshotField } from '../../domain/snapshot-fields';
+import { text } from '../../domain/text';
+import { readConfiguration } from '../../monitor/discovery/configuration';
+import { NotYet, waitUntil } from '../wait';
+
+/** A node without a container, as its volume shows it. */
+export interface LeftNode extends NodeVolume {
+  /** The id of a container that has its volume. */
+  readonly access: string;
+  /** Its redis.conf or sentinel.conf; empty if there is none. Contains secrets. */
+  readonly configuration: string;
+  /** Its nodes.conf; empty if there is none. */
+  readonly clusterFile: string;
+  readonly isMarked: boolean;
+  /** The server that wrote its data; undefined if it has none. */
+  readonly server: ServerVersion | undefined;
+  /** It has no persistence, but a snapshot that a synchronization may have left. */
+  readonly hasSyncSnapshot: boolean;
+}
+
+export const configurationFile = (isSentinel: boolean): string =>
+  `${DATA_DIR}/${isSentinel ? 'sentinel' : 'redis'}.conf`;
+
+export const CLUSTER_FILE = `${DATA_DIR}/nodes.conf`;
+
+/** @throws Failure, Cancelled */
+export async function readLeftNode(
+  engine: Engine,
+  volume: NodeVolume,
+  access: string,
+  signal: AbortSignal,
+): Promise<LeftNode> {
+  const read = async (path: string) => (await readFile(engine, access, path, signal))?.toString() ?? '';
+  const configuration = await read(configurationFile(volume.isSentinel));
+  const { port, tls, clusterFile, persistence, snapshotFile, appendOnlyManifest } =
+    readConfiguration(configuration);
+  const manifest = persistence === 'aof' ? await read(`${DATA_DIR}/${appendOnlyManifest}`) : '';
+  const base = /^file (\S+) seq \d+ type b\b/m.exec(manifest)?.[1];
+  const data = base ? appendOnlyManifest.replace(/[^/]+$/, base) : snapshotFile;
+  const beginning = await readBeginning(engine, access, `${DATA_DIR}/${data}`, signal);
+  const isReplicated = beginning !== undefined && snapshotField(beginning, 'repl-id') !== undefined;
+  return {
+    ...volume,
+    port: volume.port ?? tls?.port ?? port,
+    access,
+    configuration,
+    clusterFile: clusterFile ? await read(CLUSTER_FILE) : '',
+    isMarked: (await read(`${DATA_DIR}/${COMPLETE_MARK}`)) !== '',
+    server: writerOf(beginning),
+    hasSyncSnapshot: persistence === 'none' && data === 'dump.rdb' && isReplicated,
+  };
+}
+
+function writerOf(snapshot: Buffer | undefined): ServerVersion | undefined {
+  for (const product of ['valkey', 'redis']) {
+    const version = snapshot && snapshotField(snapshot, `${product}-ver`);
+    if (version) return parseServerVersion(`${product} server v=${version}`);
+  }
+  return undefined;
+}
+
+const RENAMED_MS = 30_000;
+
+/**
+ * Keeps a node without persistence from loading keys that were deleted long ago. Only its log could tell whether somebody
+ * saved the snapshot on purpose, so the file is kept under another name.
+ * @throws Failure, Cancelled
+ */
+export async function setSyncSnapshotAside(
+  engine: Engine,
+  { node, volume, hasSyncSnapshot }: LeftNode,
+  image: string,
+  { signal, step }: OperationContext,
+): Promise<void> {
+  if (!hasSyncSnapshot) return;
+  const what = text(
+    '{0} has no persistence: its old snapshot is kept as {1}',
+    node,
+    'dump.rdb.before-rebuild',
+  );
+  step(what);
+  const script = `cd ${DATA_DIR} && mv dump.rdb dump.rdb.before-rebuild && echo renamed; read -r _`;
+  const options = { image, script, volume: { name: volume, target: DATA_DIR, readOnly: false } };
+  const helper = await holdContainer(engine, options, undefined, signal);
+  try {
+    const isDone = async () => helper.words().startsWith('renamed') || new NotYet(helper.words());
+    await waitUntil(what, isDone, { signal, timeoutMs: RENAMED_MS, everyMs: 50 });
+  } finally {
+    await helper.release();
+  }
+}

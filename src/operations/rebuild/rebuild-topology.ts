@@ -1,0 +1,163 @@
+import { holderIn } from '../../docker/container-row';
+import { listTopologyContainers, removeContainer } from '../../docker/containers';
+import type { Engine } from '../../docker/engine';
+import { listLocalImages } from '../../docker/images';
+import { readNodeVolume } from '../../docker/node-volumes';
+import { openVolume } from '../../docker/volume-access';
+import { listTopologyVolumes, removeVolume } from '../../docker/volumes';
+import { Failure } from '../../domain/failure';
+import { NEWEST_REDIS } from '../../domain/official-images';
+import type { OperationContext } from '../../domain/operation-context';
+import { wasConnected } from '../../domain/rebuild/node-files';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { sharesNetwork } from '../../domain/spec';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { markComplete } from '../create/create-topology';
+import { fetchImage } from '../create/inspect-image';
+import { imageFor, imageForData, knownImages } from './choose-image';
+import { coverAddresses } from './cover-addresses';
+import { type LeftNode, readLeftNode, setSyncSnapshotAside } from './left-nodes';
+import { recoverLabels, specFromFiles } from './recover-labels';
+import {
+  createNodes,
+  inOwnAddresses,
+  inSharedNetwork,
+  provideNetwork,
+  type Site,
+  settingsOf,
+} from './recreate-parts';
+
+/**
+ * Creates the network and the containers that were removed from a topology, around the volumes that are left. Starts
+ * nothing and changes no data, so it can be interrupted and repeated. If the network or its holder is missing, no node
+ * may be running.
+ * @param suggestedImage for a topology of which nothing records the image
+ * @throws Failure, Cancelled
+ */
+export async function rebuildTopology(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  suggestedImage?: string,
+): Promise<void> {
+  demandOwnName(monitor, topology);
+  const engine = await monitor.connect();
+  const opened: string[] = [];
+  try {
+    const left = await readLeftNodes(engine, topology, opened, operation);
+    demandFinished(topology, left);
+    const rows = (await listTopologyContainers(engine)).filter(
+      ({ labels }) => labels?.topology === topology.id,
+    );
+    const images = await knownImages(engine, topology);
+    if (images.length === 0) images.push(await imageForData(engine, left, suggestedImage, operation.signal));
+    const [image = NEWEST_REDIS] = images;
+    const spec = topology.spec ?? specFromFiles(topology.name, image, left);
+    const owner = { topology: topology.id, name: topology.name, file: topology.file };
+    const labels = recoverLabels(
+      owner,
+      spec,
+      left,
+      rows.flatMap((row) => row.labels ?? []),
+    );
+    const nodes = [];
+    for (const [i, node] of left.entries()) {
+      const own = labels[i];
+      if (own) nodes.push({ ...node, labels: own, image: await imageFor(engine, node, images, operation) });
+    }
+    const holder = holderIn(await listTopologyContainers(engine), topology.id);
+    const settings = await settingsOf(monitor, left, rows, holder);
+    const site: Site = { engine, owner, spec, image, settings, rows, holder, nodes, operation };
+    await operation.proveLock?.();
+    for (const node of nodes) await setSyncSnapshotAside(engine, node, node.image, operation);
+    const networkId = await provideNetwork(site);
+    await createNodes(site, await (sharesNetwork(spec) ? inSharedNetwork : inOwnAddresses)(site, networkId));
+  } finally {
+    for (const id of opened) await removeContainer(engine, id);
+    // Without containers, the topology seemed to have no passwords.
+    monitor.credentials.forget(topology.id);
+    await monitor.relistAfterwards();
+  }
+  if (topology.state !== 'complete') await markAll(monitor, topology.id);
+  await coverAddresses(monitor, topology.id, operation);
+}
+
+/** Versions before 1.3.0 created a second topology of the same name when the containers of the first were gone. */
+function demandOwnName({ store }: EngineMonitor, { id, name }: TopologySnapshot): void {
+  const other = store.topologies.find(
+    (one) => one.origin === 'created' && one.name === name && one.id !== id && one.nodes.length > 0,
+  );
+  if (!other) return;
+  throw new Failure(text('{0} cannot be rebuilt: another topology has the same name', name), {
+    why: `${id}, ${other.id}`,
+    next: text(
+      'Its data stays in its volumes. To get it back, back up the other topology and remove it, which deletes the data of that one.',
+    ),
+  });
+}
+
+/** The missing nodes: data nodes by port, then sentinels. @param opened receives the containers to remove afterwards */
+async function readLeftNodes(
+  engine: Engine,
+  topology: TopologySnapshot,
+  opened: string[],
+  operation: OperationContext,
+): Promise<LeftNode[]> {
+  const rows = await listTopologyVolumes(engine, operation.signal);
+  const volumes = (topology.missing?.nodes ?? []).flatMap(({ container }) =>
+    rows.flatMap((row) => (row.name === container.volumeName && readNodeVolume(row)) || []),
+  );
+  if (volumes.length === 0) return [];
+  const image =
+    (await knownImages(engine, topology))[0] ??
+    (await listLocalImages(engine, operation.signal))[0] ??
+    NEWEST_REDIS;
+  await fetchImage(engine, image, operation);
+  const found: LeftNode[] = [];
+  for (const volume of volumes) {
+    operation.step(text('Reading the volume of {0}', volume.node));
+    const access = await openVolume(engine, volume, image, operation.signal);
+    opened.push(access);
+    const node = await readLeftNode(engine, volume, access, operation.signal);
+    if (node.configuration === '' && node.addition !== undefined && !node.isMarked && !node.server) {
+      // An addition was interrupted before any server used this volume.
+      await operation.proveLock?.();
+      await removeContainer(engine, access);
+      await removeVolume(engine, volume.volume);
+    } else found.push(node);
+  }
+  return found;
+}
+
+/** @throws Failure unless the topology's creation was finished, and each node still has its configuration */
+function demandFinished({ id, name, state, spec }: TopologySnapshot, left: readonly LeftNode[]): void {
+  const shows = ({ isMarked, configuration }: LeftNode) =>
+    isMarked || (!spec?.seeded && wasConnected(configuration));
+  if (state !== 'complete' && !left.some(shows)) {
+    throw new Failure(text('{0} cannot be rebuilt: its creation was never finished', name), {
+      next: text('Remove it, which deletes its data, and create it again.'),
+      remedies: ['removeTopology'],
+      about: id,
+    });
+  }
+  const bare = left.find(({ configuration, port }) => configuration === '' || port === undefined);
+  if (!bare) return;
+  throw new Failure(text('{0} cannot be rebuilt: its volume has no configuration file', bare.node), {
+    next: text(
+      'Copy what you need from the volume {0}, then remove that volume to give up the node.',
+      bare.volume,
+    ),
+  });
+}
+
+/** The node that had the mark may be gone for good. */
+async function markAll(monitor: EngineMonitor, id: string): Promise<void> {
+  const { state, nodes = [] } = monitor.store.get(id) ?? {};
+  if (state === 'complete') return;
+  await markComplete(
+    await monitor.connect(),
+    nodes.map(({ container }) => container),
+  );
+  await monitor.relist();
+}

@@ -1,0 +1,185 @@
+import type { ContainerRow } from '../../docker/container-row';
+import {
+  type ContainerSettings,
+  createContainer,
+  inspectContainer,
+  limitsFrom,
+  removeContainer,
+} from '../../docker/containers';
+import type { Engine } from '../../docker/engine';
+import {
+  LABEL,
+  type NodeLabels,
+  type TopologyLabels,
+  writeNodeLabels,
+  writeTopologyLabels,
+} from '../../docker/labels';
+import { createTopologyNetwork, listTopologyNetworks, moveToNetwork } from '../../docker/networks';
+import { rejoinHolder } from '../../docker/replace-container';
+import { createHolder } from '../../docker/shared-network';
+import { DATA_DIR } from '../../domain/create/plan-topology';
+import { holderName } from '../../domain/create/shared-network';
+import type { OperationContext } from '../../domain/operation-context';
+import type { Spec } from '../../domain/spec';
+import { text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { sharedPorts } from '../create/create-topology';
+import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { assignAddresses } from './assign-addresses';
+import { configurationFile, type LeftNode } from './left-nodes';
+
+type NewNode = LeftNode & { readonly labels: NodeLabels; readonly image: string };
+
+/** What is left of a topology, and what is to be created. */
+export interface Site {
+  readonly engine: Engine;
+  readonly owner: TopologyLabels;
+  readonly spec: Spec;
+  readonly image: string;
+  readonly settings: ContainerSettings;
+  /** The containers of its nodes that are left, and that of a shared network. */
+  readonly rows: readonly ContainerRow[];
+  readonly holder: ContainerRow | undefined;
+  readonly nodes: readonly NewNode[];
+  readonly operation: OperationContext;
+}
+
+/** How a new container joins the others. */
+type Networking = (
+  node: NewNode,
+) => Pick<Parameters<typeof createContainer>[1], 'network' | 'publish' | 'joinNetworkOf'>;
+
+/** The settings that a topology was created with. The present ones count only where nothing tells. @throws Failure */
+export async function settingsOf(
+  monitor: EngineMonitor,
+  left: readonly LeftNode[],
+  [peer]: readonly ContainerRow[],
+  holder: ContainerRow | undefined,
+): Promise<ContainerSettings> {
+  const stored = left.find(({ settings }) => settings)?.settings;
+  const present = monitor.containerSettings();
+  if (stored || !peer) return stored ?? present;
+  const engine = await monitor.connect();
+  const { Memory = 0, PidsLimit } = (await inspectContainer(engine, peer.facts.id)).HostConfig;
+  const { PortBindings } = (await inspectContainer(engine, (holder ?? peer).facts.id)).HostConfig;
+  const [binding] = Object.values<readonly { HostIp?: string }[]>(PortBindings ?? {}).flat();
+  const publishOn = binding?.HostIp || present.publishOn;
+  return { ...present, memoryMb: Memory / 2 ** 20, pidsLimit: PidsLimit ?? 0, publishOn };
+}
+
+/** Creates the topology's network unless it exists. @returns its id @throws Failure, Cancelled */
+export async function provideNetwork({ engine, owner, settings, operation }: Site): Promise<string> {
+  const networks = await listTopologyNetworks(engine, operation.signal);
+  const present = networks.find(({ labels }) => labels[LABEL.topology] === owner.topology);
+  if (present) return present.id;
+  operation.step(text('Creating the network {0}', owner.name));
+  const options = {
+    name: owner.name,
+    labels: writeTopologyLabels(owner),
+    encrypted: settings.encryptNetwork,
+  };
+  return (await createTopologyNetwork(engine, options, operation.signal)).id;
+}
+
+const isUp = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
+
+/** Gives every node an address, and connects the containers that are left to the network. @throws Failure, Cancelled */
+export async function inOwnAddresses(site: Site, networkId: string): Promise<Networking> {
+  const { engine, owner, rows, nodes, settings, operation } = site;
+  const reached = rows.flatMap((row) =>
+    row.labels && !row.facts.machineIsAway ? [{ ...row, labels: row.labels }] : [],
+  );
+  const addressees = [
+    ...reached.map((row) => ({
+      ...row.labels,
+      access: row.facts.id,
+      address: row.facts.ip,
+      isUp: isUp(row),
+    })),
+    ...nodes.map(({ labels, access }) => ({ ...labels, access, address: undefined, isUp: false })),
+  ]
+    .sort((a, b) => a.index - b.index)
+    .map((node) => ({ ...node, isSentinel: node.role === 'sentinel' }));
+  const away = rows.flatMap(({ facts }) => (facts.machineIsAway ? [facts.ip] : []));
+  const addresses = await assignAddresses(engine, owner.name, addressees, away, operation.signal);
+  for (const { facts, labels } of reached.filter((row) => !isUp(row))) {
+    const address = addresses.get(labels.port);
+    if (facts.ip === address && (facts.networkId ?? networkId) === networkId) continue;
+    await operation.proveLock?.();
+    await moveToNetwork(engine, facts.id, owner.name, { address, aliases: [labels.node] });
+  }
+  return ({ labels: { node, port } }) => ({
+    network: { name: owner.name, ip: addresses.get(port), aliases: [node] },
+    publish: [{ port, hostIp: settings.publishOn }],
+  });
+}
+
+/**
+ * Makes sure that there is a container whose network the nodes share. A container cannot join another one later, so those
+ * that were created for an earlier holder are created again.
+ * @throws Failure, Cancelled
+ */
+export async function inSharedNetwork(site: Site, networkId: string): Promise<Networking> {
+  const { engine, rows, holder, operation } = site;
+  const isUsable = holder && (holder.facts.networkId ?? networkId) === networkId && holder.facts.networkName;
+  const id = isUsable ? holder.facts.id : await replaceHolder(site);
+  for (const { facts } of rows.filter(({ joins }) => !isUsable || (joins ?? id) !== id)) {
+    await operation.proveLock?.();
+    operation.step(text('Recreating {0}', facts.name));
+    await rejoinHolder(engine, facts.id, id);
+  }
+  return () => ({ joinNetworkOf: id });
+}
+
+async function replaceHolder({
+  engine,
+  owner,
+  image,
+  settings,
+  rows,
+  holder,
+  nodes,
+  operation,
+}: Site): Promise<string> {
+  operation.step(text('Recreating {0}', holderName(owner.name)));
+  await fetchImage(engine, image, operation);
+  if (holder) await removeContainer(engine, holder.facts.id);
+  const all = [...rows, ...nodes].flatMap(({ labels }) => labels ?? []);
+  const topology = { ...owner, machine: all[0]?.machine };
+  const ports = await sharedPorts(engine, all);
+  const options = { topology, image, network: owner.name, ports, publishOn: settings.publishOn };
+  return createHolder(engine, options, operation.signal);
+}
+
+/** Creates the containers of the missing nodes, without starting them. @throws Failure, Cancelled */
+export async function createNodes(
+  { engine, nodes, settings, operation }: Site,
+  networking: Networking,
+): Promise<void> {
+  const { signal } = operation;
+  for (const node of nodes) {
+    const { container: name, image, labels } = node;
+    const [server, start] = [
+      await serverVersionOf(engine, image, signal),
+      await serverStartOf(engine, image, signal),
+    ];
+    await operation.proveLock?.();
+    operation.step(text('Recreating {0}', labels.node));
+    const options = {
+      name,
+      image,
+      command: [
+        `${server.product}-${node.isSentinel ? 'sentinel' : 'server'}`,
+        configurationFile(node.isSentinel),
+      ],
+      labels: writeNodeLabels(labels),
+      ...networking(node),
+      ...start.runsAs,
+      // Sentinels load no modules.
+      entrypoint: node.isSentinel ? undefined : start.entryPoint,
+      limits: limitsFrom(settings),
+      volume: { name: node.volume, target: DATA_DIR },
+    };
+    await createContainer(engine, options, signal);
+  }
+}

@@ -1,0 +1,260 @@
+import { randomUUID, X509Certificate } from 'node:crypto';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { bringUp, secretsFor } from '../../../src/app/create';
+import { diagnoseTopology } from '../../../src/app/diagnose';
+import { proposeNodeAction } from '../../../src/app/proposals/nodes';
+import { repairTopology } from '../../../src/app/repair';
+import { listTopologyContainers, removeContainer } from '../../../src/docker/containers';
+import { readFile } from '../../../src/docker/files';
+import { LABEL, writeTopologyLabels } from '../../../src/docker/labels';
+import { networkAddresses, removeNetwork } from '../../../src/docker/networks';
+import { createVolume, removeVolume } from '../../../src/docker/volumes';
+import { nodeSpecs } from '../../../src/domain/create/plan-topology';
+import { NODE_CERTIFICATE } from '../../../src/domain/create/tls';
+import { LossRefused } from '../../../src/domain/loss';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import { defaultSpec, type Shape, type Spec } from '../../../src/domain/spec';
+import { keysOf, observedRole } from '../../../src/domain/topology';
+import { createTopology } from '../../../src/operations/create/create-topology';
+import { runFailover } from '../../../src/operations/failover/run-failover';
+import { killNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { uniqueName } from '../../lab/run-record';
+import { AppBed } from '../create/app-bed';
+import { Bed, lookAt, node, work } from '../create/bed';
+
+const bed = new AppBed();
+
+const KEYS = 60;
+
+/** @param earlier gives its volumes only the labels that versions up to 1.2.0 wrote */
+async function create(shape: Shape, changes: Partial<Spec> = {}, earlier = false): Promise<TopologySnapshot> {
+  const spec = await bed.spec(shape, 'redis:8.0', changes);
+  const [id, engine] = [randomUUID(), await bed.engine()];
+  onTestFinished(() => removeByLabel(engine, id));
+  const labels = writeTopologyLabels({ topology: id, name: spec.name });
+  bed.monitor.beginMaking(id, {});
+  for (const { container } of earlier ? nodeSpecs(spec) : [])
+    await createVolume(engine, { name: `${container}-${id.slice(0, 8)}`, labels });
+  await bed.monitor.relist();
+  await createTopology(bed.monitor, spec, secretsFor(spec), work(), { id });
+  await write(id, 'k');
+  return bed.get(id);
+}
+
+const masters = async (id: string): Promise<NodeSnapshot[]> =>
+  (await lookAt(bed.monitor, id))?.nodes.filter((n) => observedRole(n) === 'master') ?? [];
+
+/** In a cluster, each master takes its own keys. Returns when the replicas have them. */
+async function write(id: string, prefix: string): Promise<void> {
+  for (const master of await masters(id)) {
+    const connection = await bed.monitor.connectionTo(master.id);
+    await connection.batch(Array.from({ length: KEYS }, (_, i) => ['SET', `${prefix}${i}`, 'x']));
+    const { answer } = master;
+    const replicas =
+      answer.kind === 'data' && answer.replication.role === 'master' ? answer.replication.replicas : [];
+    await connection.run(['WAIT', String(replicas.length), '10000'], 11_000);
+  }
+}
+
+const keys = async (id: string): Promise<number> =>
+  (await masters(id)).reduce((sum, n) => sum + keysOf(n), 0);
+
+/** What `docker container prune` does, to one topology. */
+async function pruneContainers(id: string): Promise<void> {
+  const engine = await bed.engine();
+  for (const { facts, rawLabels } of await listTopologyContainers(engine))
+    if (rawLabels[LABEL.topology] === id && facts.state !== 'running')
+      await removeContainer(engine, facts.id);
+  await bed.monitor.relist();
+}
+
+/** Removes a topology's network, and lets another network take its subnet. */
+async function pruneNetwork({ name }: TopologySnapshot): Promise<void> {
+  const engine = await bed.engine();
+  const { subnet } = await networkAddresses(engine, name);
+  await removeNetwork(engine, name);
+  const other = await engine.docker.createNetwork({
+    Name: uniqueName('t-other'),
+    IPAM: { Driver: 'default', Config: [{ Subnet: subnet }] },
+  });
+  onTestFinished(() => removeNetwork(engine, other.id));
+  await bed.monitor.relist();
+}
+
+async function kill({ id }: NodeSnapshot): Promise<void> {
+  await killNodes(bed.monitor, [id], work());
+  await expect
+    .poll(
+      async () => {
+        await bed.monitor.relist();
+        return bed.monitor.store.findNode(id)?.node.container.state;
+      },
+      { timeout: 20_000 },
+    )
+    .toBe('exited');
+}
+
+/** As `up NAME` does, which knows nothing but the name. */
+const up = ({ name }: TopologySnapshot) =>
+  bringUp(bed.app, defaultSpec('replication', name, 'redis:8'), work(), '');
+
+/** How a process that has never seen the topology lists it. */
+async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
+  const { monitor } = new Bed();
+  try {
+    await monitor.relist();
+    return monitor.store.get(id);
+  } finally {
+    monitor.dispose();
+  }
+}
+
+const SHAPES: [string, Shape, Partial<Spec>][] = [
+  ['replication with a password', 'replication', { auth: 'password', persistence: 'rdb', maxmemoryMb: 64 }],
+  ['Sentinel with users', 'sentinel', { auth: 'users', replicas: 1 }],
+  ['Sentinel in a shared network', 'sentinel', { clients: 'host', replicas: 1 }],
+  ['a cluster with TLS', 'cluster', { tls: true }],
+];
+
+describe.each([
+  ['this version', false],
+  ['an earlier version', true],
+])('after a prune of everything but the volumes of %s', (_, earlier) => {
+  test.each(SHAPES)('%s comes back in another subnet', { timeout: 180_000 }, async (_, shape, changes) => {
+    const t = await create(shape, changes, earlier);
+    await bed.stopAll(t.id);
+    await pruneContainers(t.id);
+    await pruneNetwork(t);
+    const names = t.nodes.map(({ name }) => name);
+    expect((await seenAfresh(t.id))?.missing?.nodes.map(({ name }) => name)).toEqual(names);
+
+    expect(await up(t)).toEqual({ id: t.id, made: false });
+
+    expect(await keys(t.id)).toBe(KEYS);
+    await bed.expectHealthy(t.id);
+    const now = await seenAfresh(t.id);
+    expect(now?.state).toBe('complete');
+    // The bed gives every shape a port for sentinels.
+    const unused = shape === 'sentinel' ? {} : { firstSentinelPort: 0 };
+    expect({ ...now?.spec, ...unused }).toEqual({ ...t.spec, ...unused });
+    const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
+    expect(now && places(now)).toEqual(places(t));
+    for (const { container } of t.spec?.tls ? bed.get(t.id).nodes : []) {
+      const certificate = await readFile(await bed.engine(), container.id, `/data/${NODE_CERTIFICATE}`);
+      expect(new X509Certificate(certificate ?? '').checkIP(container.ip ?? '')).toBe(container.ip);
+    }
+  });
+});
+
+test.each(SHAPES.slice(0, 3))(
+  '%s starts again after its network was pruned',
+  { timeout: 180_000 },
+  async (_, shape, changes) => {
+    const t = await create(shape, changes);
+    await bed.stopAll(t.id);
+    await pruneNetwork(t);
+    await (await proposeNodeAction(bed.app, bed.get(t.id), 'start', [])).run(work());
+    await bed.expectHealthy(t.id);
+    expect(await keys(t.id)).toBe(KEYS);
+  },
+);
+
+test.each(['none', 'rdb'] as const)(
+  'a pruned master with persistence %s is a finding, whose repair keeps what only the replica has',
+  async (persistence) => {
+    const t = await create('replication', { persistence, replicas: 1 });
+    await kill(bed.master(t.id));
+    await pruneContainers(t.id);
+    expect((await seenAfresh(t.id))?.state).toBe('complete');
+    await lookAt(bed.monitor, t.id);
+    const { findings } = await diagnoseTopology(bed.app, t.id);
+    expect(findings.filter(({ causedBy }) => !causedBy).map(({ rule }) => rule)).toEqual(['parts-removed']);
+
+    expect((await repairTopology(bed.app, t.id, {}, work())).resolved).toBe(true);
+
+    expect(await keys(t.id)).toBe(KEYS);
+    expect(bed.get(t.id).nodes).toHaveLength(2);
+  },
+);
+
+test('a master that was replaced while it had no container comes back as a replica', async () => {
+  const t = await create('replication', { replicas: 1 });
+  const [old, heir] = [bed.master(t.id), node(t, (n) => n.intended === 'replica')];
+  await kill(old);
+  await pruneContainers(t.id);
+  await bed.run(heir, 'REPLICAOF', 'NO', 'ONE');
+  await write(t.id, 'later');
+  await up(t);
+  expect((await masters(t.id)).map(({ name }) => name)).toEqual([heir.name]);
+  expect(await keys(t.id)).toBe(2 * KEYS);
+});
+
+test('if all containers are gone, a master that died before it saved does not wipe its replica', async () => {
+  const t = await create('replication', { persistence: 'rdb', replicas: 1 });
+  // The new master's snapshot is then from the history of the old one.
+  await runFailover(bed.monitor, t.id, bed.master(t.id).id, work());
+  await write(t.id, 'later');
+  const master = bed.master(t.id);
+  await kill(master);
+  await stopNodes(bed.monitor, [node(t, (n) => n.id !== master.id).id], work());
+  await pruneContainers(t.id);
+  await up(t);
+  expect(await keys(t.id)).toBe(2 * KEYS);
+});
+
+test('without persistence, keys that were deleted do not come back', async () => {
+  const t = await create('replication', { persistence: 'none', replicas: 0 });
+  await bed.add(t.id, { kind: 'replica', of: bed.master(t.id).id });
+  await bed.run(bed.master(t.id), 'FLUSHALL');
+  await bed.stopAll(t.id);
+  await pruneContainers(t.id);
+  await up(t);
+  expect(await keys(t.id)).toBe(0);
+  expect(bed.get(t.id).nodes).toHaveLength(2);
+});
+
+test('a topology that lost its first node with its volume is still complete', async () => {
+  const t = await create('replication', { replicas: 1 });
+  const first = bed.master(t.id);
+  await runFailover(bed.monitor, t.id, first.id, work());
+  await kill(first);
+  await pruneContainers(t.id);
+  await removeVolume(await bed.engine(), first.container.volumeName ?? '');
+  const now = await seenAfresh(t.id);
+  expect([now?.state, now?.missing]).toEqual(['complete', undefined]);
+});
+
+describe('if the holder of a shared network is removed while the nodes run', { tags: ['docker'] }, () => {
+  async function withoutHolder(changes: Partial<Spec>): Promise<TopologySnapshot> {
+    const t = await create('sentinel', { clients: 'host', replicas: 1, ...changes });
+    await removeContainer(await bed.engine(), `${t.name}-network`);
+    return t;
+  }
+
+  test('they restart in a new one, with their data', { timeout: 180_000 }, async () => {
+    const t = await withoutHolder({});
+    await up(t);
+    await bed.expectHealthy(t.id);
+    expect(await keys(t.id)).toBe(KEYS);
+  });
+
+  test('those that have their data only in memory are not restarted unasked', async () => {
+    const t = await withoutHolder({ persistence: 'none' });
+    await expect(up(t)).rejects.toThrow(LossRefused);
+    expect(bed.get(t.id).nodes.map(({ container }) => container.state)).toEqual(t.nodes.map(() => 'running'));
+  });
+});
+
+test('a rebuild that was canceled halfway is finished by the next', async () => {
+  const t = await create('replication');
+  await bed.stopAll(t.id);
+  await pruneContainers(t.id);
+  await pruneNetwork(t);
+  const canceled = work((step, cancel) => step === `Recreating ${t.nodes[1]?.name}` && cancel());
+  await expect(bringUp(bed.app, t.spec as Spec, canceled, '')).rejects.toThrow(/cancel/i);
+  expect(bed.get(t.id).missing?.nodes).toHaveLength(2);
+  await up(t);
+  await bed.expectHealthy(t.id);
+  expect(await keys(t.id)).toBe(KEYS);
+});

@@ -24,6 +24,10 @@ export const thisCreator = (): string => {
   return `${process.pid} ${space}`;
 };
 
+/** Whether this process can check on the one that is named in a label. */
+export const isCreatorHere = (creator: string | undefined): boolean =>
+  creator?.replace(/^\d+/, String(process.pid)) === thisCreator();
+
 /** Whether the process named in a label is known to have exited. Always false for processes on other machines. */
 export function isCreatorGone(creator: string | undefined): boolean {
   const [, pid, where] = /^(\d{1,10}) (.+)$/.exec(creator ?? '') ?? [];

@@ -6,6 +6,7 @@ import { type Engine, request, TimedOut, within } from './engine';
 import { engineFailure } from './engine-errors';
 import { isRecord, LABEL } from './labels';
 import { readNdjson } from './ndjson';
+import { RESTORE_VOLUME } from './restore-records';
 
 interface EventHandlers {
   onEvent(event: EngineEvent): void;
@@ -154,7 +155,7 @@ class EventWatch {
   }
 
   private take(line: unknown): void {
-    if (isNewSpec(line)) this.handlers.onConnected();
+    if (isNewRecord(line)) this.handlers.onConnected();
     const read = readEngineEvent(line);
     if (!read) return;
     // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
@@ -183,11 +184,11 @@ export interface EngineEvent {
   readonly at: number;
 }
 
-/** Whether a message says that a topology's spec was changed, which need not touch any container. */
-function isNewSpec(line: unknown): boolean {
+/** Whether a message says that a topology's spec or data is being changed, which need not touch any container. */
+function isNewRecord(line: unknown): boolean {
   if (!isRecord(line) || line.Type !== 'volume' || line.Action !== 'create') return false;
   // Docker has the volume's name in the actor's id, Podman in its attributes.
-  return JSON.stringify(line.Actor ?? '').includes(APPLIED_VOLUME);
+  return [APPLIED_VOLUME, RESTORE_VOLUME].some((name) => JSON.stringify(line.Actor ?? '').includes(name));
 }
 
 const TYPES = ['container', 'network', 'volume'] as const;

@@ -81,6 +81,11 @@ export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
   return list(engine, LABEL.applied);
 }
 
+/** The volumes that mark restores as unfinished. @throws Failure */
+export function listRestoreVolumes(engine: Engine): Promise<VolumeRow[]> {
+  return list(engine, LABEL.restoring);
+}
+
 function list(engine: Engine, label: string, signal?: AbortSignal): Promise<VolumeRow[]> {
   const what = text('The volumes of "{0}" could not be listed', engine.name);
   const ask = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {

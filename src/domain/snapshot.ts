@@ -252,6 +252,16 @@ export interface MissingParts {
   readonly holder: boolean;
 }
 
+/** A restore or an import that has begun to replace a topology's data, and has neither finished nor put it back. */
+export interface UnfinishedRestore {
+  /** The name of the backup, or those of the files. */
+  readonly source: string;
+  /** The name of the backup with the previous data; undefined if there was no data. */
+  readonly backup: string | undefined;
+  /** The volume that records it. */
+  readonly volume: string;
+}
+
 /** How far a learner has got with the exercise about a shape. */
 export interface ExerciseProgress {
   readonly shape: Shape;
@@ -275,6 +285,7 @@ export interface TopologySnapshot {
   readonly exercise?: ExerciseProgress | undefined;
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
+  readonly unfinishedRestore?: UnfinishedRestore | undefined;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

@@ -6,6 +6,7 @@ import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { readFile } from '../docker/files';
 import { LABEL, type NodeLabels, readTopologyLabels, type TopologyLabels } from '../docker/labels';
+import { type RestoreRecord, readRestoreRecords, unfinishedRestoreOf } from '../docker/restore-records';
 import { markStranded } from '../docker/shared-network';
 import { listBackups } from '../docker/volumes';
 import type { AppliedRecord } from '../domain/apply/applied-record';
@@ -84,6 +85,8 @@ export class Listing {
   #leftVolumes: readonly string[] = [];
   /** Undefined if the next listing has to read them. */
   #applied: Promise<ReadonlyMap<string, AppliedRecord>> | undefined;
+  /** Undefined if the next listing has to read them. */
+  #restores: Promise<readonly RestoreRecord[]> | undefined;
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
   readonly #bareSince = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
@@ -109,6 +112,7 @@ export class Listing {
     this.#exits.clear();
     this.#remains = NO_REMAINS;
     this.#applied = undefined;
+    this.#restores = undefined;
     this.#options.discovery.use(engine);
   }
 
@@ -142,6 +146,7 @@ export class Listing {
   /** Lists the containers and the changed specs soon. */
   catchUp(): void {
     this.#applied = undefined;
+    this.#restores = undefined;
     this.#unmarked.clear();
     this.soon();
   }
@@ -179,6 +184,7 @@ export class Listing {
     }
     this.#curious ||= mayAsk;
     this.#applied = undefined;
+    this.#restores = undefined;
     this.#unmarked.clear();
     await this.containers();
     if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
@@ -217,7 +223,13 @@ export class Listing {
       this.#applied = undefined;
       throw error;
     });
-    const [containers, applied] = await Promise.all([list(engine), this.#applied]);
+    this.#restores ??= readRestoreRecords(engine).catch((error: unknown) => {
+      this.#restores = undefined;
+      throw error;
+    });
+    const [containers, applied, restores] = await Promise.all([list(engine), this.#applied, this.#restores]);
+    // The end of a restore need not cause a listing.
+    if (restores.length > 0) this.#restores = undefined;
     const listed = await markStranded(engine, containers, this.#making);
     await this.#readMarks(engine, listed);
     await readExercises(engine, store, listed);
@@ -242,8 +254,9 @@ export class Listing {
       gaps,
       applied,
     });
+    const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
-      [...topologies, ...discovery.topologies(rows, topologies, previous)],
+      all.map((topology) => withRestore(topology, restores)),
       !discovery.busy,
     );
     store.setInterruptedDrills(interruptedDrills(rows));
@@ -340,6 +353,11 @@ export class Listing {
     if (labels.addition === undefined) return this.#complete.has(labels.topology);
     return this.#joined.has(facts.id) || this.#adding.has(labels.addition);
   }
+}
+
+function withRestore(topology: TopologySnapshot, records: readonly RestoreRecord[]): TopologySnapshot {
+  const unfinishedRestore = unfinishedRestoreOf(records, topology.id);
+  return unfinishedRestore || topology.unfinishedRestore ? { ...topology, unfinishedRestore } : topology;
 }
 
 /**

@@ -1,7 +1,8 @@
 import { holderName } from '../create/shared-network';
-import { repairWith } from '../repair/repair';
+import { advise, repairWith } from '../repair/repair';
 import type { MissingParts } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
+import { userAction } from '../user-actions';
 import { evidenceLine, type Rule, someNames } from './rule';
 
 /** What a topology has lost, in one sentence. */
@@ -74,5 +75,39 @@ const partsRemoved: Rule = {
   },
 };
 
+const unfinishedRestore: Rule = {
+  id: 'unfinished-restore',
+  summary: 'A restore or an import was interrupted, so the data may be incomplete',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: ({ unfinishedRestore }) => {
+    if (!unfinishedRestore) return [];
+    const { source, backup, volume } = unfinishedRestore;
+    return [
+      {
+        about: 'data',
+        what: text('The restore or import of "{0}" has not finished', source),
+        why: text('The previous data may be deleted, and only part of the new data may have arrived.'),
+        nodes: [],
+        evidence: [],
+        remedy: advise(
+          backup === undefined
+            ? text(
+                'Unless it is still running, run it again. To keep the data as it is, remove the volume {0}.',
+                volume,
+              )
+            : text(
+                'Unless it is still running, run it again, or use {0} with the backup "{1}" to get the previous data back. To keep the data as it is, remove the volume {2}.',
+                userAction('restore'),
+                backup,
+                volume,
+              ),
+        ),
+      },
+    ];
+  },
+};
+
 /** These rules need no running node, and no container at all. */
-export const MISSING_PARTS: readonly Rule[] = [partsRemoved];
+export const MISSING_PARTS: readonly Rule[] = [partsRemoved, unfinishedRestore];

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { listBackups } from '../../docker/volumes';
+import { abandonRestore, beginRestore, finishRestores } from '../../docker/restore-records';
+import { listBackups, removeVolume } from '../../docker/volumes';
 import { type Backup, nameBeforeRestore, type Snapshots, totalKeys } from '../../domain/backup';
 import { errorMessage, Failure } from '../../domain/failure';
 import { refuseLoss } from '../../domain/loss';
@@ -47,7 +48,7 @@ export function restoreBackup(
 ): Promise<Restored> {
   return withCheckedPlan(monitor, backup, topologyId, operation, async (plan) => {
     await stopTrafficForRestore(plan.to, operation);
-    const { keys, remarks } = await replaceSafely(monitor, plan, operation);
+    const { keys, remarks } = await replaceSafely(monitor, backup.name, plan, operation);
     // Imported files come without a number of keys.
     const expired = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
     return { keys, expired, ...(remarks.length > 0 && { remarks }) };
@@ -84,6 +85,7 @@ async function withCheckedPlan<T>(
     throw explained(text('{0} was not restored', backup.name), error);
   } finally {
     to.close();
+    await monitor.relistAfterwards();
     await monitor.askAll(topologyId);
   }
 }
@@ -148,6 +150,7 @@ export async function restoreAnew(
  */
 async function replaceSafely(
   monitor: EngineMonitor,
+  source: string,
   plan: RestorePlan,
   operation: OperationContext,
 ): Promise<Replaced> {
@@ -158,13 +161,25 @@ async function replaceSafely(
   const isNeeded =
     plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
   const before = isNeeded ? await createBackup(monitor, topology.id, name, operation) : undefined;
+  const record = await beginRestore(engine, topology, { source, backup: before?.name, at: monitor.now() });
   const replaced = await replaceData(monitor, plan, operation).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
-    const { isComplete } = await undo(monitor, plan.to, before, operation, error);
+    const { isComplete } = await undo(monitor, plan.to, before, operation, error).catch(
+      async (both: unknown) => {
+        await abandonRestore(engine, topology, record).catch((third: unknown) =>
+          monitor.log.warn(
+            `the restore into ${topology.name} was not marked as abandoned: ${errorMessage(third)}`,
+          ),
+        );
+        throw both;
+      },
+    );
+    await removeVolume(engine, record.volume);
     if (before && isComplete) await discardBackup(monitor, engine, before);
     throw error;
   });
+  await finishRestores(engine, topology.id);
   if (!before) return replaced;
   if (!replaced.isComplete)
     return { ...replaced, remarks: [...replaced.remarks, text('The previous data is kept as "{0}".', name)] };

@@ -6,6 +6,8 @@ import { LABEL } from '../../../src/docker/labels';
 import { listBackups } from '../../../src/docker/volumes';
 import { backupVolume, totalKeys } from '../../../src/domain/backup';
 import { Cancelled, Failure } from '../../../src/domain/failure';
+import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
+import { render } from '../../../src/domain/text';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { Bed, node, work } from '../create/bed';
@@ -106,11 +108,22 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   );
   expect(kept?.name).toContain(`${topology.name} before `);
   await expect.poll(() => heldContainers(engine, backup.id), { timeout: 15_000 }).toEqual([]);
+  const unfinished = async () => {
+    await bed.monitor.relist();
+    return evaluateNow(bed.get(topology.id), Date.now()).filter(({ rule }) => rule === 'unfinished-restore');
+  };
+  // Undoing a second attempt only brings back the incomplete data.
+  await expect(
+    restoreBackup(bed.monitor, backup, topology.id, cancelledAt('Restoring keys')),
+  ).rejects.toThrow(Cancelled);
+  const [finding] = await unfinished();
+  expect(finding?.remedy.kind === 'advice' && render(finding.remedy.text)).toContain(`"${kept?.name}"`);
   if (kept) {
     await restoreBackup(bed.monitor, kept, topology.id, work());
     await deleteBackup(engine, kept.id);
   }
   expect(await contents(bed, topology)).toEqual(now);
+  expect(await unfinished()).toEqual([]);
   await deleteBackup(engine, backup.id);
   expect(await savedVolumes(engine, topology.name)).toEqual([]);
 }, 300_000);

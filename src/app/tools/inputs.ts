@@ -2,7 +2,7 @@ import * as z from 'zod/mini';
 import { Failure } from '../../domain/failure';
 import { NEWEST_REDIS } from '../../domain/official-images';
 import { text } from '../../domain/text';
-import { normalizeFields } from '../../domain/topology-fields';
+import { MOST_PROBLEMS, normalizeFields, untilProblems } from '../../domain/topology-fields';
 import { SHAPES, topologySchema } from '../../domain/topology-schema';
 import { FAULT_NAMES } from '../fault-names';
 
@@ -131,7 +131,11 @@ export function inputSchemaOf(name: ToolName): InputSchema {
 /** Validates what an assistant sent. @throws Failure that names every wrong field */
 export function parseInput<Name extends ToolName>(name: Name, given: object | undefined): ToolInput<Name> {
   // Some models send null for what they omit.
-  const present = Object.fromEntries(Object.entries(given ?? {}).filter(([, value]) => value !== null));
+  const present = Object.fromEntries(
+    Object.entries(given ?? {})
+      .filter(([, value]) => value !== null)
+      .map(([field, value]) => [field, Array.isArray(value) ? untilProblems(value) : value]),
+  );
   const input = name === 'create' || name === 'apply' ? normalizeFields(present) : present;
   const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
   if (!error) return data as ToolInput<Name>;
@@ -146,7 +150,10 @@ function describeIssue(issue: z.core.$ZodIssue): string {
   if (issue.input === undefined) return `${field} is missing`;
   switch (issue.code) {
     case 'unrecognized_keys':
-      return `there is no field “${issue.keys.join('”, “')}”`;
+      return `there is no field “${issue.keys
+        .slice(0, MOST_PROBLEMS)
+        .map((key) => key.slice(0, 60))
+        .join('”, “')}”`;
     case 'invalid_value':
       return `${field} is not one of ${issue.values.join(', ')}`;
     case 'invalid_type':

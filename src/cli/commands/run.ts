@@ -74,6 +74,7 @@ async function run(
   try {
     throwIfCancelled(operation.signal);
     out.clear();
+    if (topology.warning) out.warn(topology.warning);
     if (topology.needsAddressMap)
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
@@ -87,7 +88,7 @@ async function run(
       await topology.keep();
       out.note(`${spec.name} was kept.`);
       out.note(`For its logs: redis-topology-lab logs ${spec.name}`);
-      out.note(`To remove it: redis-topology-lab down ${spec.name}`);
+      out.note(`To remove it and delete its data: redis-topology-lab down ${spec.name}`);
     } else await topology.remove({ ...operation, signal: NEVER });
   }
 }

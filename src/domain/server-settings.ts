@@ -60,6 +60,14 @@ const IDENTITY = [
   /^tls-.*-(file|file-pass|dir)$/,
 ];
 
+/** Settings that mean nothing on another node: its identity, and which master it follows with which login. */
+export const isOwnSetting = (name: string): boolean =>
+  IDENTITY.some((pattern) => pattern.test(name)) ||
+  /^(replicaof|slaveof|(master|primary)(auth|user))$/.test(name);
+
+export const turnsPersistenceOff = (name: string, value: string): boolean =>
+  (name === 'appendonly' && value === 'no') || (name === 'save' && value === '');
+
 /** Settings that are often meant to set one node apart. */
 const INDIVIDUAL =
   /(replica|slave)-(priority|no-failover|announced)$|^cluster-announce-hostname$|^availability-zone$/;

@@ -1,7 +1,7 @@
 import { successorIn } from '../failover/plan-failover';
 import { sentinelViews } from '../node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { type Text, text } from '../text';
+import { render, type Text, text } from '../text';
 import { isReached, observedRole, topologyStructure } from '../topology';
 
 /** What is different about the nodes after a rolling restart. */
@@ -26,6 +26,11 @@ export interface RestartCheck {
   /** What a server reports for the changed directives; undefined if nothing could be tried yet. */
   readonly settings?: Readonly<Record<string, string>>;
 }
+
+/** Each shard and each step has its notes, and many say the same. */
+export const distinctTexts = (notes: readonly Text[]): Text[] => [
+  ...new Map(notes.map((note) => [render(note), note])).values(),
+];
 
 /** Podman lists images with their registry and tag. */
 const shortImage = (image: string): string =>

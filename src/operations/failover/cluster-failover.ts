@@ -12,13 +12,15 @@ import { type FailoverNode, readClusterView, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { NotYet, rest, waitUntil } from '../wait';
 import { provePingsAnswered } from './answered-pings';
-import { waitUntilNear } from './catch-up';
+import { pauseUntilSynced, waitUntilNear } from './catch-up';
 import { type FailoverContext, SETTLE_MS, type StepLog } from './switch-roles';
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
 const SERVER_MS = 6000;
 
 const EQUAL_WITHIN_MS = 50;
+
+const VETTED_WITHIN_MS = 250;
 
 /**
  * Fails over the master of a shard with CLUSTER FAILOVER, which pauses writes, waits for the replica, and has it
@@ -27,7 +29,7 @@ const EQUAL_WITHIN_MS = 50;
  * @throws Failure, Cancelled
  */
 export async function failOverCluster(
-  { master, to, others, steps, log, isWritable }: FailoverContext,
+  { master, to, others, steps, log, isWritable, vet }: FailoverContext,
   everyone: readonly FailoverNode[],
   signal: AbortSignal,
 ): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
@@ -38,7 +40,16 @@ export async function failOverCluster(
   for (const line of evidence) log.warn(line);
   await waitUntilNear(master, to, EQUAL_WITHIN_MS, signal);
   throwIfCancelled(signal);
-  const heldMs = await clusterFailover(to, master, ['CLUSTER', 'FAILOVER'], SERVER_MS, steps);
+  // The servers' own pause leaves no moment for a check, so ours begins before it.
+  const pause = vet && (await pauseUntilSynced(master, to, 'pause', VETTED_WITHIN_MS, signal, log));
+  let heldMs: number;
+  try {
+    await vet?.();
+    const vettedMs = pause ? performance.now() - pause.since : 0;
+    heldMs = vettedMs + (await clusterFailover(to, master, ['CLUSTER', 'FAILOVER'], SERVER_MS, steps));
+  } finally {
+    await pause?.release();
+  }
   const checks = await proveClusterAgrees(to, [master, ...others], everyone, isWritable);
   assertChecks(checks);
   steps.note(text('Every node of the cluster knows {0} as master', to.name));

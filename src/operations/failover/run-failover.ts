@@ -34,6 +34,7 @@ export async function runFailover(
   nodeId: string | undefined,
   operation: OperationContext,
   confirmed?: SwitchPlan,
+  vet?: FailoverContext['vet'],
 ): Promise<FailoverOutcome> {
   await monitor.connect();
   const topology = await monitor.askAll(topologyId);
@@ -48,7 +49,7 @@ export async function runFailover(
       remedies: ['retry'],
     });
   try {
-    return await execute(monitor, topology, plan, operation);
+    return await execute(monitor, topology, plan, operation, vet);
   } finally {
     await monitor.askAll(topologyId);
   }
@@ -60,6 +61,7 @@ export async function execute(
   topology: TopologySnapshot,
   plan: SwitchPlan,
   operation: OperationContext,
+  vet?: FailoverContext['vet'],
 ): Promise<FailoverOutcome> {
   const actor = await connectNodes(monitor, topology, operation);
   const steps = new StepLog(operation, monitor.log);
@@ -74,6 +76,7 @@ export async function execute(
     isWritable: readiness.isWritable,
     steps,
     log: monitor.log,
+    vet,
     onPromoted: () => {
       isPromoted = true;
     },

@@ -39,6 +39,8 @@ export interface FailoverContext {
   readonly log: Log;
   /** Whether the new master is expected to accept writes. */
   readonly isWritable: boolean;
+  /** A last check of the replica, while writes are paused and it has caught up. If it throws, nothing is changed. */
+  readonly vet?: (() => Promise<void>) | undefined;
   /** Called once the replica has confirmed that it is master. After that, there is no way back. */
   readonly onPromoted: () => void;
 }
@@ -67,6 +69,7 @@ export async function switchRoles(
   let following: Promise<PromiseSettledResult<void>[]> | undefined;
   try {
     steps.note(text('{0} has received everything that {1} acknowledged', to.name, master.name));
+    await context.vet?.();
     throwIfCancelled(signal);
     demandTime(pause, master);
     const tell = await prepare?.();

@@ -5,9 +5,9 @@ import { Failure } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
 import { refuseLoss } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
-import { parseInfo } from '../../domain/parse/info';
 import { changedDirectives } from '../../domain/restart/changed-config';
 import {
+  distinctTexts,
   isDataNode,
   loneMasters,
   type NodeChange,
@@ -17,9 +17,9 @@ import {
   stoppedNodes,
 } from '../../domain/restart/restart-plan';
 import { TRIAL_DIR, trialConf } from '../../domain/restart/trial-config';
-import { memoryOf } from '../../domain/room';
+import { isFullCache, type Memory } from '../../domain/room';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { render, type Text, text } from '../../domain/text';
+import { type Text, text } from '../../domain/text';
 import { topologyStructure, usesTls } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
@@ -28,15 +28,19 @@ import { loadedModules } from '../backup/modules';
 import { demandTls, fetchImage, serverVersionOf } from '../create/inspect-image';
 import { checkFailover } from '../failover/check-readiness';
 import { explained } from '../node-handle';
+import { readMemory } from '../read-memory';
+import { runningImage } from '../running-image';
+import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
 import { interruptedMasters } from './hand-over';
-import { changedConfig, nodesLacking, readConfig, reportedValues, saveConfig } from './node-config';
+import { liveConfigReader } from './live-config';
+import { changedConfig, nodesLacking, readConfig, reportedValues } from './node-config';
+import { returnOf } from './predecessor';
 import { currentTopology, settledTopology } from './settled-topology';
 import { OVERRIDDEN, Rejected, type Trial, type TrialServer, withTrialServer } from './trial-server';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
- * what those write. The nodes themselves only save their configuration and a snapshot, for which the topology
- * must be locked.
+ * what those write. The nodes themselves only write a snapshot, for which the topology must be locked.
  * @throws Failure if the change is impossible; LossRefused, Cancelled
  */
 export async function checkRestart(
@@ -79,29 +83,45 @@ async function tryChange(
   change: NodeChange,
   operation: OperationContext,
 ): Promise<RestartCheck> {
-  const { trials, settings } = await tryConfigurations(monitor, topology, change, operation);
+  const { trials, returning, settings } = await tryConfigurations(monitor, topology, change, operation);
   const pending = await nodesLacking(monitor, topology, change, settings);
-  const notes: Text[] = [];
+  const carries = await planCarries(monitor, topology, pending, change, operation.signal);
+  const notes = carries.flatMap(carryNotes);
   const results: DataResult[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master) continue;
-    if (pending.has(master.id)) await demandRestartable(monitor, topology, master, settings, operation);
-    const family = [master, ...replicas].filter(({ id }) => pending.has(id));
+    if (pending.has(master.id))
+      await demandRestartable(monitor, topology, master, { settings, carries }, operation);
+    const family = [master, ...replicas].filter(({ id }) => pending.has(id) && !returning.has(id));
     if (family.length > 0) notes.push(...(await rejectedWrites(monitor, master, replicas.length)));
     // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
     for (const node of new Map(family.map((one) => [one.container.image, one])).values()) {
       const trial = trials.get(node.id);
-      if (trial) results.push(await tryData(monitor, trial, operation));
+      if (trial) results.push(await tryData(monitor, trial, master, operation));
     }
   }
   const verdict =
     results.find(({ way }) => way?.exists === false)?.way ?? results.find(({ way }) => way)?.way;
-  const all = [...results.flatMap((result) => result.notes), ...(verdict ? [verdict.note] : []), ...notes];
+  const snapshots = results.map(({ source }) => source).join(', ');
+  const all = [
+    ...results.flatMap((result) => result.notes),
+    ...(snapshots ? [text('For that, these nodes wrote a snapshot (BGSAVE): {0}.', snapshots)] : []),
+    ...(verdict ? [verdict.note] : []),
+    ...notes,
+  ];
   return {
     wayBack: verdict?.exists,
-    notes: [...new Map(all.map((note) => [render(note), note])).values()],
+    notes: distinctTexts(all),
     settings,
   };
+}
+
+interface TriedConfigurations {
+  /** By the id of the node. */
+  readonly trials: ReadonlyMap<string, Trial>;
+  /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
+  readonly returning: ReadonlySet<string>;
+  readonly settings: Record<string, string>;
 }
 
 /** Nodes that differ only in their address and role are tried once. */
@@ -110,7 +130,7 @@ async function tryConfigurations(
   topology: TopologySnapshot,
   change: NodeChange,
   operation: OperationContext,
-): Promise<{ trials: ReadonlyMap<string, Trial>; settings: Record<string, string> }> {
+): Promise<TriedConfigurations> {
   const engine = await monitor.connect();
   const directives = change.config
     ? changedDirectives(change.config).filter((name) => !OVERRIDDEN.includes(name))
@@ -118,10 +138,14 @@ async function tryConfigurations(
   const trials = new Map<string, Trial>();
   const tried = new Set<string>();
   let settings: Record<string, string> = {};
+  const returning = new Set<string>();
+  const liveConfigOf = liveConfigReader(monitor, topology, operation.signal);
   for (const node of pendingNodes(topology, change)) {
-    await saveConfig(monitor, node);
-    const image = change.image ?? node.container.image;
-    const config = await changedConfig(engine, topology.spec, node, await readConfig(engine, node), change);
+    const predecessor = await returnOf(engine, topology, node, change);
+    if (predecessor) returning.add(node.id);
+    const image = change.image ?? (await runningImage(engine, node.container.id));
+    const files = predecessor ?? (await liveConfigOf(node));
+    const config = await changedConfig(engine, topology.spec, node, files, change, predecessor?.image);
     const trial = { topology, node, image, config };
     trials.set(node.id, trial);
     const essence = [image, ...trialConf(config.conf, 0).split('\n').sort()].join('\n');
@@ -135,7 +159,7 @@ async function tryConfigurations(
       settings = await reportedValues(server.connection, directives);
     });
   }
-  return { trials, settings };
+  return { trials, returning, settings };
 }
 
 /** What a rolling restart and replication need. `rename-command` can take them away. */
@@ -172,7 +196,10 @@ async function demandRestartable(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
   master: NodeSnapshot,
-  settings: Readonly<Record<string, string>>,
+  {
+    settings,
+    carries,
+  }: { readonly settings: Readonly<Record<string, string>>; readonly carries: readonly Carry[] },
   operation: OperationContext,
 ): Promise<void> {
   if (hasOpenSlots(master))
@@ -191,7 +218,7 @@ async function demandRestartable(
   const plan = planFailover(topology, master.id);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  await checkFailover(monitor, topology, plan, operation);
+  await checkFailover(monitor, topology, plan, operation, (replica) => withCarried(carries, replica));
 }
 
 async function rejectedWrites(
@@ -212,6 +239,8 @@ interface WayBack {
 }
 
 interface DataResult {
+  /** The name of the node whose snapshot was tried. */
+  readonly source: string;
   readonly notes: readonly Text[];
   /** Undefined if the image stays. */
   readonly way: WayBack | undefined;
@@ -220,6 +249,7 @@ interface DataResult {
 async function tryData(
   monitor: EngineMonitor,
   trial: Trial,
+  master: NodeSnapshot,
   operation: OperationContext,
 ): Promise<DataResult> {
   const { node, image } = trial;
@@ -240,12 +270,12 @@ async function tryData(
       const notes = [
         text('A temporary server with {0} has loaded the configuration and the data.', image),
         ...gone.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
-        ...(await demandRoom(server, operation)),
+        ...(await demandRoom(server, await readMemory(await monitor.connectionTo(master.id)), operation)),
       ];
       const way = needsImage(node, { image })
         ? await tryWayBack(monitor, trial, server, dump.file, operation)
         : undefined;
-      return { notes, way };
+      return { source: node.name, notes, way };
     });
   } finally {
     // Another operation may need the file to take the node's data through a restart.
@@ -254,10 +284,21 @@ async function tryData(
   }
 }
 
-/** The same data may take more memory in another server. @returns the loss, if it is accepted */
-async function demandRoom({ name, connection }: TrialServer, operation: OperationContext): Promise<Text[]> {
-  const { used, limit } = memoryOf(parseInfo(String(await connection.run(['INFO']))));
+/**
+ * The same data may take more memory in another server.
+ * @param master its memory now
+ * @returns the loss, if it is accepted
+ */
+async function demandRoom(
+  { name, connection }: TrialServer,
+  master: Memory,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const { used, limit } = await readMemory(connection);
   if (limit === 0 || used <= limit) return [];
+  // The temporary server has another policy, so that it keeps all keys.
+  if (isFullCache({ ...master, limit }, [master]))
+    return [text('The cache is full, so it goes on evicting keys ({0}).', master.policy)];
   const loss = text(
     '{0} would need {1}, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
     name,
@@ -277,7 +318,7 @@ async function tryWayBack(
   operation: OperationContext,
 ): Promise<WayBack> {
   const engine = await monitor.connect();
-  const old = node.container.image;
+  const old = await runningImage(engine, node.container.id);
   operation.step(text('Trying the way back to {0}', old));
   await connection.run(['SAVE'], LOADED_MS);
   await connection.run(REWRITE, LOADED_MS);

@@ -42,6 +42,7 @@ export async function interruptedMasters(
 
 /**
  * Fails a master over to a replica that has restarted.
+ * @param vet runs while writes are paused and the replica has caught up; if it throws, the master stays
  * @returns what the user has to know about it
  * @throws Failure, Cancelled
  */
@@ -50,6 +51,7 @@ export async function handOver(
   topology: TopologySnapshot,
   { node: master, to }: { readonly node: NodeSnapshot; readonly to: NodeSnapshot },
   operation: OperationContext,
+  vet: () => Promise<void>,
 ): Promise<readonly Text[]> {
   const engine = await monitor.connect();
   const plan = planFailover(topology, to.id);
@@ -66,9 +68,10 @@ export async function handOver(
       to.id,
       operation,
       plan.kind === 'failover' ? plan : undefined,
+      vet,
     );
     await mark(engine, master, '');
-    // Other remarks are about differences between the two, which end with the next restart.
+    // Other remarks are about their versions, or about settings that were carried over or named before.
     return outcome.evictedKeys ? (outcome.remarks ?? []) : [];
   } catch (error) {
     if (error instanceof LockLost) throw error;

@@ -28,11 +28,12 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { explained } from '../node-handle';
+import { runningImage } from '../running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
 export interface NodeConfig {
   readonly conf: string;
-  readonly nodesConf: string | undefined;
+  readonly nodesConf?: string | undefined;
 }
 
 const NODES_CONF = 'nodes.conf';
@@ -95,15 +96,16 @@ const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
   add: add.map((line) => Buffer.from(line).toString('latin1')),
 });
 
-/** A node's files after a change. @param from the image whose server wrote them @throws Failure */
+/** A node's files after a change. @param writer the image whose server wrote them, if not its own @throws Failure */
 export async function changedConfig(
   engine: Engine,
   spec: Spec | undefined,
   node: NodeSnapshot,
   { conf, nodesConf }: NodeConfig,
   { image, config }: NodeChange,
-  from: string = node.container.image,
+  writer?: string,
 ): Promise<NodeConfig> {
+  const from = writer ?? (await runningImage(engine, node.container.id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
   const adapted = forImage(
     conf,

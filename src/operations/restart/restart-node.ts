@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { nameBefore } from '../../docker/container-row';
 import { listTopologyContainers, removeContainer, renameContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
@@ -5,11 +6,14 @@ import { putFiles, readFile } from '../../docker/files';
 import { exitReport } from '../../docker/logs';
 import type { ContainerDifference } from '../../docker/replace-container';
 import { DATA_DIR } from '../../domain/create/plan-topology';
+import { holdCommands } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import { parseInfo } from '../../domain/parse/info';
+import { holdForStop, STOPPED_MS } from '../../domain/repair/containers';
 import { isDataNode, type NodeChange, needsImage } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { EMPTY_SNAPSHOT } from '../../domain/sync-snapshot';
 import { text } from '../../domain/text';
 import { masterOf } from '../../domain/topology';
 import { isDouble } from '../../monitor/discovery/discovery';
@@ -19,7 +23,15 @@ import { LOADED_MS } from '../backup/loaded-server';
 import { serverStartOf } from '../create/inspect-image';
 import { roleOf } from '../node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
+import { imageIdOf, runningImage } from '../running-image';
 import { NotYet, waitUntil } from '../wait';
+import {
+  compactAppendOnlyFile,
+  type KeysToLoad,
+  keysToLoad,
+  removeAppendOnlyFile,
+  unloadedKeys,
+} from './data-files';
 import {
   changedConfig,
   configFiles,
@@ -29,14 +41,22 @@ import {
   serverCommand,
   serverFile,
 } from './node-config';
+import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
+import { countRejected, lastRejected } from './rejected-commands';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
 const BEFORE = '.topology-conf-before';
 
 const AFTER = '.topology-conf-after';
 
-/** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
-const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
+interface RestartOptions {
+  /** Ids of the nodes that lack the change. */
+  readonly pending: ReadonlySet<string>;
+  /** For a replica: it gives up its files, and copies its master. */
+  readonly startsEmpty?: boolean;
+  /** For a replica: what it becomes again. */
+  readonly predecessor?: Predecessor;
+}
 
 /**
  * Gives a node a new container with the change. If its server does not start, the old container and configuration are
@@ -49,6 +69,7 @@ export async function restartNode(
   node: NodeSnapshot,
   change: NodeChange,
   operation: OperationContext,
+  options: RestartOptions,
 ): Promise<void> {
   const engine = await monitor.connect();
   const oldId = node.container.id;
@@ -60,40 +81,83 @@ export async function restartNode(
   const dump = isDataNode(node) ? await dumpFileOf(await server()) : undefined;
   // A server refuses to exit while it writes its first append-only file.
   if (dump) await idle(await server(), operation.signal);
+  // Also if the image stays: the container's own options name a tag, which may have moved to another version.
+  const image = await runningImage(engine, oldId);
+  const returning = options.predecessor ?? (await returnOf(engine, topology, node, change));
+  const startsEmpty = master && (options.startsEmpty || returning !== undefined);
   // A replica skips commands that it does not know: Redis 8 sends HINCRBYFLOAT as HSETEX. With its snapshot, it would
   // continue from there and differ for good.
   const mayHaveSkipped = master && needsImage(node, change) && !needsImage(master, change);
-  const discarded = dump && mayHaveSkipped ? [serverFile(dump.file, EMPTY_SNAPSHOT)] : [];
+  const resyncs = startsEmpty || mayHaveSkipped || (master && (await countRejected(monitor, node)) > 0);
+  const discarded = dump && resyncs ? [serverFile(dump.file, EMPTY_SNAPSHOT)] : [];
+  const isAhead = master && options.pending.has(master.id) && !returning;
+  const earlier = isAhead ? await predecessorOf(engine, topology, node) : undefined;
   let before: NodeConfig | undefined;
+  let expected: (KeysToLoad & { readonly until: number }) | undefined;
   const changes: Changes = {
-    difference: await differenceFor(engine, node, change),
+    difference: await differenceFor(engine, node, change.image ?? image),
     beforeStop: async () => {
       await saveConfig(monitor, node);
+      const hold = holdForStop(node) === 'pause' ? holdCommands('pause', STOPPED_MS) : [];
+      if (dump && !startsEmpty) await compactAppendOnlyFile(await server(), hold);
+      if (hold.length > 0) {
+        const until = performance.now() + STOPPED_MS;
+        await (await server()).connection.batch(hold);
+        expected = { ...(await keysToLoad(await server())), until };
+      }
       if (master) await demandRoles(monitor, node, master);
+      if (!startsEmpty) return;
+      await operation.proveLock?.();
+      await removeAppendOnlyFile(engine, oldId, await server());
     },
     fill: async (newId) => {
+      // If this process stood still for longer than the pause, clients may have deleted keys since they were counted.
+      if (expected && performance.now() > expected.until) expected = undefined;
       before = await readConfig(engine, node);
-      const after = await changedConfig(engine, topology.spec, node, before, change);
+      const after = await changedConfig(
+        engine,
+        topology.spec,
+        node,
+        returning ?? before,
+        change,
+        returning?.image ?? image,
+      );
       await putFiles(engine, oldId, '/', [serverFile(BEFORE, before.conf), serverFile(AFTER, after.conf)]);
+      if (earlier) await keepPredecessor(engine, newId, earlier);
+      else if (isAhead && options.pending.has(node.id)) {
+        const imageId = (await imageIdOf(engine, image)) ?? image;
+        await keepPredecessor(engine, newId, { ...before, image, imageId, master: master.container.id });
+      }
       await operation.proveLock?.();
-      if (master && mayHaveSkipped) await (await monitor.connectionTo(master.id)).run(['PING']);
+      if (master && resyncs) await (await monitor.connectionTo(master.id)).run(['PING']);
       await putFiles(engine, newId, DATA_DIR, [...configFiles(node, after), ...discarded]);
     },
     undo: async () => before && putFiles(engine, oldId, DATA_DIR, configFiles(node, before)),
     confirm: (newId) => untilLoaded(monitor, node, newId),
   };
   const newId = await replaceNode(monitor, topology.id, node, changes, { ...operation, signal: NEVER });
-  // A replica may be receiving a snapshot under the same name.
-  if (dump && !master) await tidy(engine, newId, await server(), dump, monitor.log);
+  // A replica is compared with its master instead, and may be receiving a snapshot under the same name.
+  if (!dump || master) return;
+  const why =
+    (await lastRejected(monitor, node, newId)) ??
+    (expected && (await unloadedKeys(await server(), expected)));
+  if (why !== undefined)
+    throw new DataNotLoaded(text('{0} has restarted, but did not load all of its data', node.name), {
+      why,
+      next: text(
+        'What it had is in the file {0} of the container {1}. Copy that out now with docker cp, and import it.',
+        posix.join(dump.folder, dump.file),
+        node.container.name,
+      ),
+      remedies: ['showLog'],
+    });
+  await tidy(engine, newId, await server(), dump, monitor.log);
 }
 
-async function differenceFor(
-  engine: Engine,
-  node: NodeSnapshot,
-  change: NodeChange,
-): Promise<ContainerDifference> {
-  // Also if the image stays: the container's own options name a tag, which may have moved to another version.
-  const name = change.image ?? node.container.image;
+/** A master without replicas runs with the change, but lacks data. */
+export class DataNotLoaded extends Failure {}
+
+async function differenceFor(engine: Engine, node: NodeSnapshot, name: string): Promise<ContainerDifference> {
   const { runsAs, entryPoint } = await serverStartOf(engine, name, NEVER);
   const command = await serverCommand(engine, node, name, DATA_DIR);
   return { image: { name, command, entryPoint: isDataNode(node) ? entryPoint : undefined, ...runsAs } };

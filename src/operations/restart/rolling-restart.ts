@@ -8,9 +8,9 @@ import { LossRefused } from '../../domain/loss';
 import { monitoredName } from '../../domain/node-health';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
 import {
+  distinctTexts,
   type NodeChange,
   needsImage,
-  nextStep,
   type RestartCheck,
   stoppedNodes,
 } from '../../domain/restart/restart-plan';
@@ -22,20 +22,19 @@ import { createBackup, deleteBackup } from '../backup/create-backup';
 import { startNodes } from '../lifecycle';
 import { explained, nodeHandles } from '../node-handle';
 import { checkTopology } from '../verify/verify-topology';
+import { carryOver, planCarries } from './carry-settings';
 import { checkRestart, demandOwn } from './check-restart';
-import { finishHandOver, handOver } from './hand-over';
+import { finishHandOver } from './hand-over';
 import { nodesLacking } from './node-config';
-import { restartNode, settleContainers } from './restart-node';
-import { currentTopology, SETTLED_MS, settledTopology } from './settled-topology';
+import { ReplicaDiffers } from './rejected-commands';
+import { BackedOut, type Restarted, restartAll } from './restart-all';
+import { DataNotLoaded, settleContainers } from './restart-node';
+import { currentTopology, SETTLED_MS } from './settled-topology';
 import { trialPurpose } from './trial-server';
 
-export interface RestartOutcome {
-  /** Names of the nodes, in order. */
-  readonly restarted: readonly string[];
-  readonly failovers: number;
+export interface RestartOutcome extends Restarted {
   /** The data from before a change of the image. */
   readonly backup: Backup | undefined;
-  readonly notes: readonly Text[];
 }
 
 /**
@@ -65,13 +64,16 @@ export async function rollingRestart(
     const topology = await currentTopology(monitor, topologyId);
     const pending = await nodesLacking(monitor, topology, change, settings);
     const backup = await backUp(monitor, topology, change, operation);
+    const carried: Text[] = [];
+    for (const carry of await planCarries(monitor, topology, pending, change, operation.signal))
+      carried.push(...(await carryOver(monitor, carry, operation)));
     const outcome = await restartAll(monitor, topology, pending, change, operation).catch(
       (error: unknown) => {
         throw partlyDone(explained(unfinished, error));
       },
     );
     await readBack(monitor, topologyId, change, settings, operation);
-    return { ...outcome, backup, notes: [...notes, ...outcome.notes] };
+    return { ...outcome, backup, notes: distinctTexts([...notes, ...carried, ...outcome.notes]) };
   } catch (error) {
     throw explained(unfinished, error);
   }
@@ -79,9 +81,10 @@ export async function rollingRestart(
 
 /** The advice of a single step may say that nothing was changed, which is not true of the whole. */
 function partlyDone(error: unknown): unknown {
-  if (!(error instanceof Failure) || error instanceof LockLost || error instanceof LossRefused) return error;
+  const keepsAdvice = [LockLost, LossRefused, BackedOut, ReplicaDiffers, DataNotLoaded];
+  if (!(error instanceof Failure) || keepsAdvice.some((kind) => error instanceof kind)) return error;
   const next = text(
-    'Nodes that have already restarted keep the change. Fix the cause, then apply it again to continue.',
+    'Nodes that have already restarted keep the change. Fix the cause, then apply it again to continue. Until a master has the change, you can also apply the previous image and settings.',
   );
   return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error });
 }
@@ -123,39 +126,6 @@ async function backUp(
     if (id !== undefined) await deleteBackup(engine, id);
   }
   return createBackup(monitor, topology.id, free, operation);
-}
-
-async function restartAll(
-  monitor: EngineMonitor,
-  initial: TopologySnapshot,
-  nodeIds: ReadonlySet<string>,
-  change: NodeChange,
-  operation: OperationContext,
-): Promise<Omit<RestartOutcome, 'backup'>> {
-  const pending = new Set(nodeIds);
-  const demoted = new Set<string>();
-  const restarted: string[] = [];
-  const notes: Text[] = [];
-  for (;;) {
-    const topology = await settledTopology(monitor, initial, pending, operation.signal);
-    const step = nextStep(topology, pending);
-    if (!step) return { restarted, failovers: demoted.size, notes };
-    const { id, name } = step.node;
-    if (step.kind === 'failover') {
-      if (demoted.has(id))
-        throw new Failure(text('{0} became master again before it could restart', name), {
-          remedies: ['retry', 'openDashboard'],
-        });
-      notes.push(...(await handOver(monitor, topology, step, operation)));
-      demoted.add(id);
-    } else {
-      operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
-      await restartNode(monitor, topology, step.node, change, operation);
-      pending.delete(id);
-      restarted.push(name);
-      operation.step(text('Waiting for {0} to rejoin', name));
-    }
-  }
 }
 
 async function readBack(

@@ -1,0 +1,36 @@
+import { redisConf } from '../domain/create/server-config';
+import { differingSettings, isOwnSetting, type ServerSettings } from '../domain/server-settings';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type { Spec } from '../domain/spec';
+import type { EngineMonitor } from '../monitor/engine-monitor';
+import { serverStartOf, serverVersionOf } from './create/inspect-image';
+import { withTrialServer } from './restart/trial-server';
+import { runningImage } from './running-image';
+import { readSettings } from './server-settings';
+
+/**
+ * The settings and users that a data node would have if nobody had changed it by hand. A temporary server tells, since
+ * the defaults depend on the version.
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function describedSettings(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  spec: Spec,
+  node: NodeSnapshot,
+  signal: AbortSignal,
+): Promise<ServerSettings> {
+  const engine = await monitor.connect();
+  const image = await runningImage(engine, node.container.id, signal);
+  const secrets = await monitor.credentials.secretsOf(topology.id);
+  const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+  const conf =
+    redisConf(spec, node.port, secrets, await serverVersionOf(engine, image, signal), timeout) +
+    (await serverStartOf(engine, image, signal)).moduleConf;
+  const trial = { topology, node, image, config: { conf, nodesConf: undefined } };
+  return withTrialServer(monitor, trial, signal, ({ connection }) => readSettings(connection));
+}
+
+/** The names of the settings that were changed by hand. @param described see {@link describedSettings} */
+export const handMadeSettings = (running: ServerSettings, described: ServerSettings): string[] =>
+  differingSettings(running, described).filter((name) => !isOwnSetting(name));

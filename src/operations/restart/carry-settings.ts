@@ -1,0 +1,128 @@
+import { REWRITE } from '../../domain/failover/failover-plan';
+import type { Participant } from '../../domain/failover/readiness';
+import type { OperationContext } from '../../domain/operation-context';
+import { changedDirectives } from '../../domain/restart/changed-config';
+import type { NodeChange } from '../../domain/restart/restart-plan';
+import {
+  differingSettings,
+  differingUsers,
+  isOwnSetting,
+  keepsOwnValue,
+  type ServerSettings,
+  turnsPersistenceOff,
+} from '../../domain/server-settings';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { topologyStructure } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { describedSettings, handMadeSettings } from '../hand-made';
+import { applySettings, readSettings } from '../server-settings';
+
+/** What a replica lacks of the settings and users that its master was given by hand. Contains passwords. */
+export interface Carry {
+  readonly master: NodeSnapshot;
+  readonly replica: NodeSnapshot;
+  readonly config: ReadonlyMap<string, string>;
+  readonly users: ReadonlyMap<string, readonly string[]>;
+  /** Settings in which the two go on differing. */
+  readonly left: readonly string[];
+}
+
+/**
+ * Programs only know the master, so that is where CONFIG SET and ACL SETUSER go, and neither is replicated. After a
+ * rolling restart, one of its replicas is master. Changes nothing.
+ * @param pending ids of the nodes that will restart
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function planCarries(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  pending: ReadonlySet<string>,
+  change: NodeChange,
+  signal: AbortSignal,
+): Promise<Carry[]> {
+  const { spec } = topology;
+  if (!spec) return [];
+  const changing = change.config ? changedDirectives(change.config) : [];
+  const read = async ({ id }: NodeSnapshot): Promise<ServerSettings> =>
+    readSettings(await monitor.connectionTo(id));
+  const described = new Map<string, ServerSettings>();
+  const carries: Carry[] = [];
+  for (const { master, replicas } of topologyStructure(topology).shards) {
+    if (!master || !pending.has(master.id)) continue;
+    const { image } = master.container;
+    const wanted = await read(master);
+    for (const replica of replicas) {
+      const present = await read(replica);
+      // Other versions have other defaults, and spell the same permissions differently.
+      const isAlike = replica.container.image === image;
+      const differing = differingSettings(wanted, present).filter(
+        (name) => !isOwnSetting(name) && !keepsOwnValue(name, [wanted, present]) && !changing.includes(name),
+      );
+      if (differing.length > 0 && !described.has(image))
+        described.set(image, await describedSettings(monitor, topology, spec, master, signal));
+      const byHand = handMadeSettings(wanted, described.get(image) ?? wanted);
+      const config = new Map(
+        [...(wanted.config ?? [])].filter(
+          ([name, value]) =>
+            differing.includes(name) && byHand.includes(name) && !turnsPersistenceOff(name, value),
+        ),
+      );
+      const names = differingUsers(wanted, present).filter((name) => isAlike || !present.users?.has(name));
+      const users = new Map([...(wanted.users ?? [])].filter(([name]) => names.includes(name)));
+      const left = differing.filter((name) => !config.has(name) && (isAlike || byHand.includes(name)));
+      carries.push({ master, replica, config, users, left });
+    }
+  }
+  return carries;
+}
+
+export function carryNotes({ master, replica, config, users, left }: Carry): Text[] {
+  const names = [...[...config.keys()].sort(), ...[...users.keys()].map((name) => `user ${name}`)].join(', ');
+  return [
+    ...(names
+      ? [text('What was set by hand on {0} is also set on its replicas: {1}.', master.name, names)]
+      : []),
+    ...(left.length > 0
+      ? [text('{0} differs from {1} in: {2}.', replica.name, master.name, left.join(', '))]
+      : []),
+  ];
+}
+
+/** A replica as it will be once it has what it lacks. */
+export function withCarried(carries: readonly Carry[], replica: Participant): Participant {
+  const carry = carries.find((one) => one.replica.name === replica.name);
+  if (!carry) return replica;
+  const memory = ['maxmemory', 'maxmemory-policy'].flatMap((name): [string, string][] => {
+    const value = carry.config.get(name);
+    return value === undefined ? [] : [[name.replace('-', '_'), value]];
+  });
+  return {
+    ...replica,
+    config: replica.config && new Map([...replica.config, ...carry.config]),
+    users: replica.users && new Map([...replica.users, ...carry.users]),
+    info: new Map([...replica.info, ...memory]),
+  };
+}
+
+/** Sets and saves what a replica lacks. @returns notes, also on what it refused @throws Failure, and connection errors */
+export async function carryOver(
+  monitor: EngineMonitor,
+  carry: Carry,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const { replica, config, users } = carry;
+  if (config.size + users.size === 0) return carryNotes(carry);
+  const connection = await monitor.connectionTo(replica.id);
+  const present = await readSettings(connection);
+  await operation.proveLock?.();
+  const { refused } = await applySettings(connection, {
+    config,
+    users: present.users && new Map([...present.users, ...users]),
+  });
+  await connection.run(REWRITE, 15_000);
+  return carryNotes({
+    ...carry,
+    left: [...carry.left, ...refused.map(({ name, why }) => `${name} (${why})`)],
+  });
+}

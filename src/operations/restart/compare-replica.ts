@@ -1,0 +1,141 @@
+import { Failure } from '../../domain/failure';
+import { formatCount } from '../../domain/format';
+import type { OperationContext } from '../../domain/operation-context';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { infoOf, keyCounts, listOf, runIn, type Server, scanKeys, sum, tryIn } from '../backup/keyspace';
+import { librariesOf } from '../backup/restore-functions';
+import { ownConnection } from '../node-handle';
+import { NotYet, waitUntil } from '../wait';
+import { digestsOf, isSameDigest } from './key-digests';
+import { SETTLED_MS } from './settled-topology';
+
+export type Comparison =
+  | { readonly kind: 'same' }
+  /** @property example the first key or function library that differs */
+  | { readonly kind: 'different'; readonly example: string }
+  | { readonly kind: 'unchecked'; readonly note: Text };
+
+interface Pair {
+  readonly master: Server;
+  readonly replica: Server;
+  readonly operation: OperationContext;
+}
+
+/** How a server, or a script in it, rejects a command that was renamed or that our user may not run. */
+const UNAVAILABLE = /unknown (\w+ )?command|NOPERM|no permissions|can't run this command/i;
+
+const REPORT_MS = 2000;
+
+/** The clocks of two machines may disagree about whether a key has expired. In ms. */
+const EXPIRING_MS = 5000;
+
+/**
+ * Compares the keys and functions of a replica with those of its master, while clients keep working. A key that is
+ * written, evicted or expires at that moment is not judged.
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function compareReplica(
+  monitor: EngineMonitor,
+  masterNode: NodeSnapshot,
+  replicaNode: NodeSnapshot,
+  operation: OperationContext,
+): Promise<Comparison> {
+  const open = (node: NodeSnapshot): Server => ({
+    name: node.name,
+    connection: ownConnection(monitor, node),
+  });
+  const pair = { master: open(masterNode), replica: open(replicaNode), operation };
+  const servers = [pair.master, pair.replica];
+  try {
+    // Only cluster nodes know the first. Since 7.2, the second keeps our reads from deciding what a cache evicts.
+    for (const server of servers) await tryIn(server, 0, [['READONLY'], ['CLIENT', 'NO-TOUCH', 'ON']]);
+    const example = (await differingLibrary(pair)) ?? (await differingKey(pair));
+    return example === undefined ? { kind: 'same' } : { kind: 'different', example };
+  } catch (error) {
+    const why = error instanceof Failure ? error.why : error instanceof Error ? error.message : undefined;
+    if (why === undefined || !UNAVAILABLE.test(why)) throw error;
+    const note = text(
+      'The data of {0} was not compared with that of {1}, because a command for that is disabled.',
+      replicaNode.name,
+      masterNode.name,
+    );
+    return { kind: 'unchecked', note };
+  } finally {
+    for (const { connection } of servers) connection.close();
+  }
+}
+
+async function differingLibrary(pair: Pair): Promise<string | undefined> {
+  const before = await librariesOf(pair.master);
+  await caughtUp(pair);
+  const [copies, after] = [await librariesOf(pair.replica), await librariesOf(pair.master)];
+  const [name] = [...before].find(([one, code]) => after.get(one) === code && copies.get(one) !== code) ?? [];
+  return name && `FUNCTION ${name}`;
+}
+
+async function differingKey(pair: Pair): Promise<string | undefined> {
+  const { master, replica } = pair;
+  const found = await differingKeyOf(master, pair);
+  if (found !== undefined) return found;
+  const count = async (server: Server): Promise<number> =>
+    sum(keyCounts(await infoOf(server, 'keyspace')).values());
+  return (await count(replica)) > (await count(master)) ? differingKeyOf(replica, pair) : undefined;
+}
+
+/** @param lister the one of the two whose keys are compared */
+async function differingKeyOf(lister: Server, pair: Pair): Promise<string | undefined> {
+  const { master, replica, operation } = pair;
+  let [compared, reportAt] = [0, 0];
+  for await (const { db, keys } of scanKeys(lister, operation.signal)) {
+    if (performance.now() > reportAt) {
+      reportAt = performance.now() + REPORT_MS;
+      operation.step(
+        text('Comparing {0} with {1} (keys: {2})', replica.name, master.name, formatCount(compared)),
+      );
+    }
+    const originals = await digestsOf(master, db, keys);
+    await caughtUp(pair);
+    const copies = await digestsOf(replica, db, keys);
+    for (const [i, key] of keys.entries()) {
+      const [original, copy] = [originals[i], copies[i]];
+      if (original && copy && !isSameDigest(original, copy) && (await differsAtRest(pair, db, key)))
+        return `db${db} ${JSON.stringify(String(key).slice(0, 100))}`;
+    }
+    compared += keys.length;
+  }
+  return undefined;
+}
+
+/** Whether a key differs although nothing happens to it meanwhile. WATCH also notices a change that is undone again. */
+async function differsAtRest(pair: Pair, db: number, key: Buffer): Promise<boolean> {
+  const { master, replica } = pair;
+  await runIn(master, db, [['WATCH', key]]);
+  const [original] = await digestsOf(master, db, [key]);
+  await caughtUp(pair);
+  const [copy] = await digestsOf(replica, db, [key]);
+  // Fields of a hash expire without a write.
+  const [again] = await digestsOf(master, db, [key]);
+  const [, , untouched, left] = await runIn(master, db, [['MULTI'], ['PING'], ['EXEC'], ['PTTL', key]]);
+  if (!original || !copy || !again || listOf(untouched).length === 0) return false;
+  if (isSameDigest(original, copy) || !isSameDigest(original, again)) return false;
+  if (copy.value !== 'none') return true;
+  const isExpiring = Number(left) >= 0 && Number(left) < EXPIRING_MS;
+  // With `replica-ignore-maxmemory no`, a replica evicts keys of its own choice.
+  return !isExpiring && Number((await infoOf(replica, 'stats')).get('evicted_keys')) === 0;
+}
+
+/** Waits until the replica has applied all that its master has done so far. */
+async function caughtUp({ master, replica, operation: { signal } }: Pair): Promise<void> {
+  const goal = await infoOf(master, 'replication');
+  const what = text('{0} could not be compared with {1}', replica.name, master.name);
+  const look = async (): Promise<true | NotYet> => {
+    const at = await infoOf(replica, 'replication');
+    if (at.get('role') !== 'slave' || at.get('master_replid') !== goal.get('master_replid'))
+      throw new Failure(what, { why: 'it no longer follows that master', remedies: ['retry'] });
+    const lacks = Number(goal.get('master_repl_offset')) - Number(at.get('slave_repl_offset'));
+    return lacks <= 0 || new NotYet(`${replica.name} lacks ${lacks} bytes`);
+  };
+  await waitUntil(what, look, { signal, timeoutMs: SETTLED_MS, everyMs: 1 });
+}

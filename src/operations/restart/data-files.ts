@@ -1,0 +1,113 @@
+import { posix } from 'node:path';
+import type { Engine } from '../../docker/engine';
+import { exec } from '../../docker/exec';
+import type { RedisCommand } from '../../domain/failover/failover-plan';
+import { Failure } from '../../domain/failure';
+import { NEVER } from '../../domain/operation-context';
+import { text } from '../../domain/text';
+import { ServerError } from '../../redis/reply';
+import { idle, type SavingMaster } from '../backup/consistent-save';
+import { infoOf, keyCounts, sum } from '../backup/keyspace';
+import { NotYet, waitUntil } from '../wait';
+import { reportedValues } from './node-config';
+
+/** Writing several gigabytes to a slow disk takes a while. In ms. */
+const WRITTEN_MS = 900_000;
+
+/** A server forks before it replies. In ms. */
+const FORK_MS = 15_000;
+
+const PREAMBLE = 'aof-use-rdb-preamble';
+
+/**
+ * Turns the append-only file, if there is one, into a snapshot, which is what the trial has loaded. Otherwise the next
+ * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one whose
+ * options it does not know.
+ * @param hold keeps writes paused, so that no command follows the snapshot
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function compactAppendOnlyFile(
+  server: SavingMaster,
+  hold: readonly RedisCommand[],
+): Promise<void> {
+  const { name, connection } = server;
+  const { appendonly, [PREAMBLE]: preamble } = await reportedValues(connection, ['appendonly', PREAMBLE]);
+  if (appendonly !== 'yes') return;
+  const send = async (commands: readonly RedisCommand[]): Promise<void> => {
+    for (const reply of await connection.batch(commands, FORK_MS))
+      if (reply instanceof ServerError) throw reply;
+  };
+  const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
+  const known = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
+  // Turning it on also rewrites it. The old files stay until the new one is complete.
+  const rewrite =
+    Array.isArray(known) && known[0]
+      ? [['BGREWRITEAOF']]
+      : [set('appendonly', 'no'), set('appendonly', 'yes')];
+  await idle(server, NEVER);
+  await send([
+    ...hold,
+    ...(preamble === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
+  ]);
+  const look = async (): Promise<true | NotYet> => {
+    if (hold.length > 0) await send(hold);
+    const info = await infoOf(server, 'persistence');
+    const status = info.get('aof_last_bgrewrite_status');
+    if (info.get('aof_rewrite_in_progress') === '1') return new NotYet('aof_rewrite_in_progress:1');
+    if (status !== 'ok')
+      throw new Failure(text('{0} could not write its data to disk', name), {
+        why: `aof_last_bgrewrite_status:${status}`,
+        remedies: ['showLog'],
+      });
+    return info.get('aof_rewrite_scheduled') !== '1' || new NotYet('aof_rewrite_scheduled:1');
+  };
+  await waitUntil(text('{0} writes its data to disk', name), look, { signal: NEVER, timeoutMs: WRITTEN_MS });
+}
+
+/** For a replica that is about to stop, and then copies its master anew. @throws Failure, and connection errors */
+export async function removeAppendOnlyFile(
+  engine: Engine,
+  containerId: string,
+  { name, connection }: SavingMaster,
+): Promise<void> {
+  const {
+    dir = '',
+    appenddirname,
+    appendfilename,
+  } = await reportedValues(connection, ['dir', 'appenddirname', 'appendfilename']);
+  const paths = [appenddirname, appendfilename].flatMap((file) => (file ? posix.join(dir, file) : []));
+  const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-rf', '--', ...paths]);
+  if (exitCode !== 0)
+    throw new Failure(text('The append-only file of {0} could not be removed', name), { why: stderr.trim() });
+}
+
+/** How many keys a server has to find in its files. */
+export interface KeysToLoad {
+  readonly keys: number;
+  /** Hashes whose fields can expire. One that has none left is dropped without being counted. */
+  readonly mayVanish: number;
+}
+
+/** @throws NoRoute, NoReply, ServerError */
+export async function keysToLoad(server: SavingMaster): Promise<KeysToLoad> {
+  const info = await infoOf(server, 'keyspace');
+  const volatile = [...info.values()].map((line) =>
+    Number(/(?:subexpiry|volatile_items)=(\d+)/.exec(line)?.[1] ?? 0),
+  );
+  return { keys: sum(keyCounts(info).values()), mayVanish: sum(volatile) };
+}
+
+/**
+ * What a server lacked when it had loaded its files. These counters do not change when clients write, or when keys expire
+ * or are evicted afterwards. Servers before 7.0 do not have them.
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function unloadedKeys(
+  server: SavingMaster,
+  { keys, mayVanish }: KeysToLoad,
+): Promise<string | undefined> {
+  const info = await infoOf(server, 'persistence');
+  const found =
+    Number(info.get('rdb_last_load_keys_loaded')) + Number(info.get('rdb_last_load_keys_expired'));
+  return found < keys - mayVanish ? `${found} of ${keys} keys were loaded` : undefined;
+}

@@ -1,0 +1,64 @@
+import { REWRITE } from '../../domain/failover/failover-plan';
+import { configWord } from '../../domain/quoting';
+import { isDataNode } from '../../domain/restart/restart-plan';
+import { TRIAL_DIR, trialConf } from '../../domain/restart/trial-config';
+import { isOwnSetting } from '../../domain/server-settings';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { LOADED_MS } from '../backup/loaded-server';
+import { loadedModules } from '../backup/modules';
+import { runningImage } from '../running-image';
+import { applySettings, readSettings } from '../server-settings';
+import { changedConfig, type NodeConfig, readConfig } from './node-config';
+import { OVERRIDDEN, withTrialServer } from './trial-server';
+
+/** A server refuses to exit while it writes its first append-only file. */
+const isLeftOut = (name: string): boolean =>
+  isOwnSetting(name) || OVERRIDDEN.includes(name) || name === 'appendonly';
+
+/**
+ * Reads the files that nodes would have after CONFIG REWRITE, for a trial. On the nodes, that command would make every
+ * CONFIG SET permanent, so a temporary twin with their settings and users runs it.
+ * @returns a function that throws Failure, Cancelled, and connection errors
+ */
+export function liveConfigReader(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  signal: AbortSignal,
+): (node: NodeSnapshot) => Promise<NodeConfig> {
+  const known = new Map<string, string>();
+  return async (node) => {
+    const engine = await monitor.connect();
+    const files = await readConfig(engine, node);
+    // A sentinel saves each change by itself.
+    if (!isDataNode(node)) return files;
+    const connection = await monitor.connectionTo(node.id);
+    const settings = await readSettings(connection);
+    const modules = (await loadedModules({ name: node.name, connection }))
+      .filter(({ load: [path] }) => path !== undefined && !files.conf.includes(path))
+      .map(({ load }) => `loadmodule ${load.map(configWord).join(' ')}\n`);
+    const image = await runningImage(engine, node.container.id, signal);
+    const config = await changedConfig(
+      engine,
+      topology.spec,
+      node,
+      { ...files, conf: `${files.conf}\n${modules.join('')}` },
+      {},
+    );
+    const essence = JSON.stringify([
+      image,
+      trialConf(config.conf, 0).split('\n').sort(),
+      [...(settings.config ?? [])].filter(([name]) => !isLeftOut(name)).sort(),
+      [...(settings.users ?? [])].map(([name, rules]) => [name, rules.toSorted()]),
+    ]);
+    const conf =
+      known.get(essence) ??
+      (await withTrialServer(monitor, { topology, node, image, config }, signal, async (twin) => {
+        await applySettings(twin.connection, settings, isLeftOut);
+        await twin.connection.run(REWRITE, LOADED_MS);
+        return (await readConfig(engine, node, twin.containerId, TRIAL_DIR)).conf;
+      }));
+    known.set(essence, conf);
+    return { conf, nodesConf: files.nodesConf };
+  };
+}

@@ -1,0 +1,43 @@
+import { readLogTail } from '../../docker/logs';
+import { Failure } from '../../domain/failure';
+import { MAX_LOG_LINES, parseLog } from '../../domain/logs/parse-log';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { infoOf } from '../backup/keyspace';
+
+/** A replica does not have what its master has, so it must not take over. */
+export class ReplicaDiffers extends Failure {}
+
+const COUNTER = 'unexpected_error_replies';
+
+/** Logged for each command that is counted there (networking.c, afterErrorReply). */
+const REJECTED = /== CRITICAL == This (?:replica|server) is sending an error to its [\w-]+: (.*)/;
+
+/**
+ * How many commands of its master or its append-only file a server has failed to run since it started. It goes on after
+ * each, and its offset and link look as if nothing had happened.
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function countRejected(monitor: EngineMonitor, { id, name }: NodeSnapshot): Promise<number> {
+  const info = await infoOf({ name, connection: await monitor.connectionTo(id) }, 'stats');
+  return Number(info.get(COUNTER) ?? 0);
+}
+
+/**
+ * The last such command in the server's words; undefined if there is none. Its log still has it after CONFIG RESETSTAT.
+ * @param containerId by default the one in the snapshot
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function lastRejected(
+  monitor: EngineMonitor,
+  node: NodeSnapshot,
+  containerId: string = node.container.id,
+): Promise<string | undefined> {
+  const count = await countRejected(monitor, node);
+  const log = parseLog(await readLogTail(await monitor.connect(), containerId, MAX_LOG_LINES));
+  const start = log.findLastIndex(({ message }) => /^Server initialized/.test(message));
+  const said = log.slice(start + 1).flatMap(({ message }) => REJECTED.exec(message)?.[1] ?? []);
+  // The arguments of an unknown command are the user's data, or a password.
+  const reason = said.at(-1)?.replace(/, with args beginning with:.*/, "'");
+  return reason ?? (count > 0 ? `${COUNTER}:${count}` : undefined);
+}

@@ -1,0 +1,202 @@
+import { Failure } from '../../domain/failure';
+import { NEVER, type OperationContext } from '../../domain/operation-context';
+import { type NodeChange, nextStep } from '../../domain/restart/restart-plan';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { topologyStructure } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { nodeHandles } from '../node-handle';
+import { removeUnkeptSnapshots } from '../sync-snapshot';
+import { compareReplica } from './compare-replica';
+import { handOver } from './hand-over';
+import { predecessorOf } from './predecessor';
+import { countRejected, lastRejected, ReplicaDiffers } from './rejected-commands';
+import { restartNode } from './restart-node';
+import { settledTopology } from './settled-topology';
+
+export interface Restarted {
+  /** Names of the nodes, in order. */
+  readonly restarted: readonly string[];
+  readonly failovers: number;
+  readonly notes: readonly Text[];
+}
+
+/** A change was given up before any master had it, and the replicas are as they were. */
+export class BackedOut extends Failure {}
+
+interface Run {
+  readonly monitor: EngineMonitor;
+  readonly initial: TopologySnapshot;
+  readonly change: NodeChange;
+  readonly operation: OperationContext;
+  /** Ids of the nodes that lack the change. */
+  readonly pending: Set<string>;
+  /** Ids of the replicas whose data is yet to be compared with their master's. */
+  readonly uncompared: Set<string>;
+  /** Ids of the replicas that differed, and have copied their master anew. */
+  readonly recopied: Set<string>;
+  readonly notes: Text[];
+}
+
+/**
+ * Restarts nodes one at a time. No step follows until each restarted replica has proven to have its master's data.
+ * @param nodeIds the nodes that lack the change
+ * @throws BackedOut, Failure, Cancelled, and connection errors
+ */
+export async function restartAll(
+  monitor: EngineMonitor,
+  initial: TopologySnapshot,
+  nodeIds: ReadonlySet<string>,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<Restarted> {
+  const pending = new Set(nodeIds);
+  // An interrupted run may have restarted any of the others.
+  const uncompared = new Set(initial.nodes.map(({ id }) => id));
+  const run: Run = {
+    monitor,
+    initial,
+    change,
+    operation,
+    pending,
+    uncompared,
+    recopied: new Set(),
+    notes: [],
+  };
+  const demoted = new Set<string>();
+  const restarted: string[] = [];
+  try {
+    for (;;) {
+      const topology = await settledTopology(monitor, initial, pending, operation.signal);
+      if (!(await vetReplicas(run, topology))) continue;
+      const step = nextStep(topology, pending);
+      if (!step) return { restarted, failovers: demoted.size, notes: run.notes };
+      const { id, name } = step.node;
+      if (step.kind === 'failover') {
+        if (demoted.has(id))
+          throw new Failure(text('{0} became master again before it could restart', name), {
+            remedies: ['retry', 'openDashboard'],
+          });
+        const vet = async (): Promise<void> => {
+          if ((await countRejected(monitor, step.to)) > 0)
+            throw new ReplicaDiffers(rejecting(step.to, step.node));
+        };
+        run.notes.push(...(await handOver(monitor, topology, step, operation, vet)));
+        demoted.add(id);
+      } else {
+        operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
+        await restartNode(monitor, topology, step.node, change, operation, { pending });
+        pending.delete(id);
+        restarted.push(name);
+        operation.step(text('Waiting for {0} to rejoin', name));
+      }
+    }
+  } catch (error) {
+    throw error instanceof ReplicaDiffers ? await backOut(run, error) : error;
+  }
+}
+
+const rejecting = (replica: NodeSnapshot, master: NodeSnapshot): Text =>
+  text(
+    'With the change, {0} rejects writes that clients send to {1}, so it was not made master',
+    replica.name,
+    master.name,
+  );
+
+/**
+ * Checks the replicas that have the change. One that differs for another reason than the change gets one new copy.
+ * @returns false if one was restarted for that
+ * @throws ReplicaDiffers
+ */
+async function vetReplicas(run: Run, topology: TopologySnapshot): Promise<boolean> {
+  const { monitor, operation, pending, recopied } = run;
+  const engine = await monitor.connect();
+  for (const { master, replicas } of topologyStructure(topology).shards)
+    for (const replica of replicas) {
+      if (!master || pending.has(replica.id)) continue;
+      const flaw = await flawOf(run, topology, master, replica);
+      if (!flaw) continue;
+      if (recopied.has(replica.id) || (flaw.rejects && (await predecessorOf(engine, topology, replica))))
+        throw flaw.failure;
+      monitor.log.warn(flaw.failure.message);
+      operation.step(text('{0} differs from {1}, and copies its data anew', replica.name, master.name));
+      await restartNode(monitor, topology, replica, {}, operation, { pending, startsEmpty: true });
+      recopied.add(replica.id);
+      run.uncompared.add(replica.id);
+      return false;
+    }
+  return true;
+}
+
+async function flawOf(
+  { monitor, operation, uncompared, notes }: Run,
+  topology: TopologySnapshot,
+  master: NodeSnapshot,
+  replica: NodeSnapshot,
+): Promise<{ readonly rejects: boolean; readonly failure: ReplicaDiffers } | undefined> {
+  const isNew = uncompared.delete(replica.id);
+  const comparison = isNew ? await compareReplica(monitor, master, replica, operation) : undefined;
+  const why =
+    isNew || (await countRejected(monitor, replica)) > 0 ? await lastRejected(monitor, replica) : undefined;
+  if (why !== undefined)
+    return { rejects: true, failure: new ReplicaDiffers(rejecting(replica, master), { why }) };
+  if (comparison?.kind === 'different') {
+    const what = text('After its restart, {0} does not have the same data as {1}', replica.name, master.name);
+    return { rejects: false, failure: new ReplicaDiffers(what, { why: comparison.example }) };
+  }
+  if (comparison?.kind === 'unchecked') notes.push(comparison.note);
+  if (isNew)
+    await removeUnkeptSnapshots(
+      monitor,
+      await nodeHandles(monitor, { ...topology, nodes: [master, replica] }),
+    );
+  return undefined;
+}
+
+/**
+ * Takes the change back from all replicas whose master lacks it. That cannot be canceled: sentinels or the cluster would
+ * promote them if their master failed.
+ * @returns the failure to report
+ */
+async function backOut(
+  { monitor, initial, operation, pending }: Run,
+  { what, why }: ReplicaDiffers,
+): Promise<Failure> {
+  const engine = await monitor.connect();
+  for (const { id } of initial.nodes.filter((node) => !pending.has(node.id))) {
+    const topology = await settledTopology(monitor, initial, pending, NEVER);
+    const node = topology.nodes.find((one) => one.id === id);
+    const predecessor = node && (await predecessorOf(engine, topology, node));
+    if (!node || !predecessor) continue;
+    operation.step(text('Taking the change back on {0}', node.name));
+    await restartNode(
+      monitor,
+      topology,
+      node,
+      { image: predecessor.image },
+      { ...operation, signal: NEVER },
+      { pending, predecessor },
+    );
+    pending.add(id);
+  }
+  const topology = await settledTopology(monitor, initial, new Set(), NEVER);
+  const keeping = topologyStructure(topology)
+    .shards.flatMap(({ master, replicas }) => [...(master ? [master] : []), ...replicas])
+    .filter(({ id }) => !pending.has(id))
+    .map(({ name }) => name);
+  const details = { why, remedies: ['showLog' as const] };
+  const advice = text('Stop the programs that send such writes, or choose another image or other settings.');
+  return keeping.length === 0
+    ? new BackedOut(what, {
+        ...details,
+        next: text('The change was taken back, and no data was lost. {0}', advice),
+      })
+    : new ReplicaDiffers(what, {
+        ...details,
+        next: text(
+          'The masters have all data. Only these nodes keep the change: {0}. {1}',
+          keeping.join(', '),
+          advice,
+        ),
+      });
+}

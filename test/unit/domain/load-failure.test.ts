@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { lastComplaint, loadFailure } from '../../../src/domain/load-failure';
+
+const logged = (...entries: string[]): string =>
+  entries.map((entry) => `1:M 28 Dec 2026 07:00:00.000 ${entry}\n`).join('');
+
+const BANNERS = logged(
+  '# WARNING Memory overcommit must be enabled! Without it, a background save or replication may fail under low memory condition.',
+  '* <bf> RedisBloom version 8.10.0 (Git=unknown)',
+  '* <bf> \t{ bf-error-rate       :      0.01 }',
+  '* <ReJSON> version: 81000 git sha: unknown branch: unknown',
+);
+
+test('the reason for an exit is a warning, not the banner of a module', () => {
+  const output =
+    BANNERS +
+    logged(
+      '# Unresolved Configuration(s) Detected:',
+      "#  >>> 'maxmemory-polcy allkeys-lru'",
+      '# Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting',
+    );
+  const { why } = loadFailure('node', 'redis:8', output);
+  expect(why).toContain('maxmemory-polcy');
+  expect(why).not.toContain('<');
+});
+
+test('a server that was killed while it loaded has no complaint', () => {
+  expect(lastComplaint(BANNERS + logged('* Loading RDB produced by version 8.0.2'))).toBeUndefined();
+});

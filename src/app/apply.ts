@@ -5,6 +5,8 @@ import {
   changesAnything,
   describeDifference,
 } from '../domain/apply/apply-plan';
+import { portDifferences } from '../domain/apply/differences';
+import { effectiveDifferences, overrideRemarks } from '../domain/apply/overridden';
 import type { ApplyRequest } from '../domain/apply/wanted-spec';
 import { deepEqual } from '../domain/deep-equal';
 import { Failure } from '../domain/failure';
@@ -12,7 +14,8 @@ import type { OperationContext } from '../domain/operation-context';
 import type { ProgramImpact } from '../domain/programs/program-impact';
 import type { RestartCheck } from '../domain/restart/restart-plan';
 import type { TopologySnapshot } from '../domain/snapshot';
-import { joinTexts, text } from '../domain/text';
+import { joinTexts, type Text, text } from '../domain/text';
+import { movedTag } from '../operations/apply/moved-tag';
 import { prepareApply } from '../operations/apply/prepare-apply';
 import { runApply } from '../operations/apply/run-apply';
 import { checkRestart } from '../operations/restart/check-restart';
@@ -26,6 +29,8 @@ export interface CheckedChange {
   readonly plan: ApplyPlan;
   /** Undefined if no node restarts. */
   readonly checked: RestartCheck | undefined;
+  /** What the request asks for, and the topology will not have afterwards. */
+  readonly unapplied: readonly Text[];
 }
 
 /** Plans a change of a running topology. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
@@ -37,7 +42,14 @@ export async function planChange(
 ): Promise<CheckedChange> {
   const plan = await prepareApply(app.monitor, topology.id, request, operation);
   const restart = plan.steps.find((step) => step.kind === 'restart');
-  if (!restart) return { request, plan, checked: undefined };
+  // A file names its image each time, without asking for anything.
+  const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
+  const stays = asksForImage ? await movedTag(app.monitor, plan.topology, plan.goal.wanted.image) : [];
+  const unapplied = [
+    ...unappliedRemarks(request, plan),
+    ...stays.map((note) => text('{0} To change to it, name it by a more exact tag or by its digest.', note)),
+  ];
+  if (!restart) return { request, plan, checked: undefined, unapplied };
   // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
   const checked = await runOperation(
     app,
@@ -46,31 +58,47 @@ export async function planChange(
     operation,
     (own) => checkRestart(app.monitor, topology.id, restart.change, own),
   );
-  return { request, plan, checked };
+  return { request, plan, checked, unapplied };
 }
+
+const unappliedRemarks = (request: ApplyRequest, plan: ApplyPlan): Text[] => [
+  ...overrideRemarks(plan),
+  ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
+    text(
+      '{0} is not applied: a topology keeps its ports. Set it back to {1}, or create a copy with the data to get {2} (--copy-to).',
+      field,
+      from,
+      to,
+    ),
+  ),
+];
 
 /** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
 export async function applyChange(
   app: Application,
-  { request, plan: agreed, checked }: CheckedChange,
+  { request, plan: agreed, checked, unapplied }: CheckedChange,
   operation: OperationContext,
 ): Promise<Applied> {
   const { monitor, migrations } = app;
-  const { topology, differences } = agreed;
+  const { topology } = agreed;
+  const differences = effectiveDifferences(agreed);
+  const isUnmet = text('{0} was not changed as requested', topology.name);
   if (!changesAnything(agreed))
     return {
       changed: false,
       differences,
-      summary: text('{0} is already as requested', topology.name),
-      remarks: [],
+      summary: unapplied.length > 0 ? isUnmet : text('{0} is already as requested', topology.name),
+      remarks: unapplied,
       programs: [],
     };
   const doing = text('Changing {0}', topology.name);
   const list = joinTexts(differences.map(describeDifference), '; ');
+  const isOverridden = !list && agreed.differences.length > 0;
   const isResumed = !list || differences.some(({ from, to }) => from === to);
-  const summary = isResumed
+  const done = isResumed
     ? text('Finished the interrupted change of {0}', topology.name)
     : text('Changed {0} ({1})', topology.name, list);
+  const summary = isOverridden ? isUnmet : done;
   const entry = {
     nodes: topology.nodes.map(({ id }) => id),
     gathers: ['making', 'start', 'end', 'removal'] as const,
@@ -101,7 +129,8 @@ export async function applyChange(
       () => runApply(options, plan, own),
       { slotsMove },
     );
-    return { changed: true, differences, summary, programs, ...result };
+    const changed = !isOverridden || plan.steps.length > 0;
+    return { ...result, changed, differences, summary, programs, remarks: [...unapplied, ...result.remarks] };
   });
 }
 

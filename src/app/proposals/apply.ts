@@ -5,6 +5,8 @@ import {
   describeDifference,
 } from '../../domain/apply/apply-plan';
 import { planLines, planRemarks } from '../../domain/apply/describe-plan';
+import { portDifferences } from '../../domain/apply/differences';
+import { effectiveDifferences } from '../../domain/apply/overridden';
 import type { ApplyRequest } from '../../domain/apply/wanted-spec';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -32,18 +34,24 @@ export async function proposeApply(
   operation: OperationContext,
 ): Promise<ApplyProposal> {
   const change = await planChange(app, topology, request, operation);
-  const { plan, checked } = change;
+  const { plan, checked, unapplied } = change;
   const changes = changesAnything(plan);
+  const effective = effectiveDifferences(plan);
+  const asItIs =
+    unapplied.length > 0
+      ? text('{0} cannot be changed as requested', topology.name)
+      : text('{0} is already as requested', topology.name);
   return {
-    title: changes ? text('Change {0}?', topology.name) : text('{0} is already as requested', topology.name),
+    title: changes ? text('Change {0}?', topology.name) : asItIs,
     remarks: [
       ...plan.losses,
-      ...plan.differences.map(describeDifference),
+      ...effective.map(describeDifference),
+      ...unapplied,
       ...(checked?.notes ?? []),
       ...planRemarks(plan),
     ],
     lines: planLines(plan),
-    differences: plan.differences,
+    differences: [...effective, ...portDifferences(plan.topology, request)],
     wanted: plan.goal.wanted,
     changes,
     losses: plan.losses,
@@ -54,8 +62,9 @@ export async function proposeApply(
 /** How a topology differs from a request, also where that cannot be applied. Needs no lock. @throws Failure */
 export const readDifferences = async (
   { monitor }: Application,
-  { id }: TopologySnapshot,
+  topology: TopologySnapshot,
   request: ApplyRequest,
 ): Promise<Difference[]> => [
-  ...(await compareWithServers(monitor, id, request, { signal: NEVER, step: () => {} })),
+  ...(await compareWithServers(monitor, topology.id, request, { signal: NEVER, step: () => {} })),
+  ...portDifferences(topology, request),
 ];

@@ -7,6 +7,8 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { masterNameOf, type Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
 import { nameProblem } from '../../domain/validate-spec';
+import { copyHandMade, readHandMade } from '../../operations/apply/copy-hand-made';
+import { movedTag } from '../../operations/apply/moved-tag';
 import { createBackup, discardBackup } from '../../operations/backup/create-backup';
 import { dataMasters } from '../../operations/backup/data-masters';
 import { type Restored, restoreBackup } from '../../operations/backup/restore-backup';
@@ -59,21 +61,26 @@ export async function proposeCopy(
   const spec = await withFreePorts(app, { ...wanted, name, ...(masterName && { masterName }) });
   const password = chosen ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
   const { remarks, lines } = proposeCreation(app, spec, password);
+  const otherImage = await movedTag(monitor, source, wanted.image);
   const staysBehind = text(
     '{0} keeps running. What programs write to it after the snapshot is not copied.',
     source.name,
   );
   return {
     title: text('Create {0} with a copy of the data of {1}?', name, source.name),
-    remarks: [...remarks, staysBehind],
+    remarks: [...remarks, ...otherImage, staysBehind],
     lines,
     async run(operation) {
       let restored: Restored = { keys: 0, expired: 0 };
+      let carried: Text[] = [];
+      const handMade = await readHandMade(monitor, source.id, wanted, operation.signal);
       const id = await createTopology(app, spec, password, operation, undefined, {
         file: mark,
         async loadData(targetId) {
           await monitor.relist();
-          restored = await copyData(app, source, await queryTopology(app, targetId), operation);
+          const target = await queryTopology(app, targetId);
+          restored = await copyData(app, source, target, operation);
+          carried = await copyHandMade(monitor, source, target, handMade, operation);
         },
       });
       const { keys, remarks: found = [] } = restored;
@@ -90,7 +97,7 @@ export async function proposeCopy(
         nodes: [],
       });
       const rename = mark ? [text('To use the file with the copy, set its “name” to “{0}”.', name)] : [];
-      return { id, keys, summary, remarks: [...found, staysBehind, ...rename] };
+      return { id, keys, summary, remarks: [...found, ...carried, ...otherImage, staysBehind, ...rename] };
     },
   };
 }

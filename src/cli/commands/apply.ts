@@ -12,9 +12,11 @@ import {
 } from '../../app/requested-changes';
 import { queryTopology } from '../../app/topologies';
 import { CannotChangeInPlace } from '../../domain/apply/apply-plan';
-import { type ApplyRequest, wantedSpec } from '../../domain/apply/wanted-spec';
+import { AVOID_MEMORY_LOSS } from '../../domain/apply/settings';
+import { type ApplyRequest, specOfCopy } from '../../domain/apply/wanted-spec';
 import { specToRepeat } from '../../domain/current-spec';
 import { Failure } from '../../domain/failure';
+import { refuseLoss } from '../../domain/loss';
 import { shellWord } from '../../domain/quoting';
 import { majorityOf } from '../../domain/scaling/sizes';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -130,10 +132,13 @@ async function apply(invocation: Invocation, { topology, request }: Change): Pro
     });
   });
   if (options.dryRun) {
+    refuseLoss(operation, proposal.losses, AVOID_MEMORY_LOSS);
     const plans = proposal.changes ? [plainPlan(proposal)] : [];
     return out.result(
       { dryRun: true, plans, differences: plainDifferences(proposal.differences) },
-      proposal.changes ? [...planLines(proposal), unchanged(invocation)] : say(proposal.title),
+      proposal.changes
+        ? [...planLines(proposal), unchanged(invocation)]
+        : [proposal.title, ...proposal.remarks].map(say),
     );
   }
   const applied = await proposal.run(operation);
@@ -153,7 +158,7 @@ async function copy(
   name: string,
 ): Promise<void> {
   const { app, out, operation, options, login } = invocation;
-  const wanted = wantedSpec(specToRepeat(topology), request);
+  const wanted = specOfCopy(specToRepeat(topology), request);
   if (login && wanted.auth === 'none') throw new Failure(text('A password was given, but “auth” is “none”'));
   const proposal = await proposeCopy(app, topology, { wanted, name, mark, password: login?.password });
   if (options.dryRun) return showPlans(invocation, proposal);

@@ -20,10 +20,17 @@ export interface Difference {
   readonly inPlace: boolean;
 }
 
-export const describeDifference = ({ field, from, to }: Difference): Text =>
-  from === to
-    ? text('{0}: the last change was not finished', field)
+export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
+
+export const isPort = ({ field }: Difference): boolean => PORT_FIELDS.some((name) => name === field);
+
+export function describeDifference(difference: Difference): Text {
+  const { field, from, to } = difference;
+  if (from === to) return text('{0}: the last change was not finished', field);
+  return isPort(difference)
+    ? text('{0}: {1} → {2}, which needs a new topology', field, from, to)
     : text('{0}: {1} → {2}', field, from || text('not set'), to || text('not set'));
+}
 
 /** Only a new topology can be as wanted. Nothing was changed. */
 export class CannotChangeInPlace extends Failure {

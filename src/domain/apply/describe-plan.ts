@@ -97,7 +97,7 @@ export function planRemarks(plan: ApplyPlan): Text[] {
   if (changes('persistence'))
     remarks.push(
       wanted.persistence === 'none'
-        ? text('Without persistence, a node that restarts comes back empty, or with an old snapshot.')
+        ? text('Without persistence, a node that restarts comes back empty.')
         : text('Each data node writes all of its data to disk once.'),
     );
   const warnings = specProblems(wanted, []).filter(({ field }) => changes(field));

@@ -3,7 +3,7 @@ import { sentinelViews } from '../node-health';
 import type { TopologySnapshot } from '../snapshot';
 import { type Spec, USUAL_RIGHTS } from '../spec';
 import { observedRole, topologyStructure } from '../topology';
-import type { Difference } from './apply-plan';
+import { type Difference, PORT_FIELDS } from './apply-plan';
 import { withoutReleased } from './plan-size';
 import { changedDirectives, linesOf } from './settings';
 import { type ApplyRequest, type Goal, NEVER_COMPARED, wantedSpec } from './wanted-spec';
@@ -32,6 +32,17 @@ export function goalOf(topology: TopologySnapshot, request: ApplyRequest): Goal 
  */
 export const specDifferences = (topology: TopologySnapshot, request: ApplyRequest): Difference[] =>
   differencesFrom(topology, goalOf(topology, request));
+
+/** The ports that a file names, and the topology does not have. They never keep its other fields from being applied. */
+export function portDifferences({ spec }: TopologySnapshot, { fields }: ApplyRequest): Difference[] {
+  const present = new Map<string, unknown>(Object.entries(spec ?? {}));
+  return PORT_FIELDS.flatMap((field) => {
+    const [from, to] = [present.get(field), fields[field]];
+    return typeof from === 'number' && typeof to === 'number' && from !== to
+      ? [{ field, from: String(from), to: String(to), inPlace: false }]
+      : [];
+  });
+}
 
 export function differencesFrom(topology: TopologySnapshot, goal: Goal): Difference[] {
   const { current, wanted, concerns } = goal;

@@ -97,9 +97,10 @@ export function concernedDirectives(
 
 /**
  * Plans the way from what is running to what is wanted.
- * @param settings the wanted state of the {@link concernedDirectives}
+ * @param tried the wanted state of the {@link concernedDirectives}
  */
-export function planApply(running: Running, goal: Goal, settings: readonly WantedSetting[]): ApplyPlan {
+export function planApply(running: Running, goal: Goal, tried: readonly WantedSetting[]): ApplyPlan {
+  const settings = tried.filter(({ isIgnored }) => !isIgnored);
   const { topology } = running;
   const known = differencesFrom(topology, goal);
   // A node may have the wanted value without having saved it.
@@ -158,7 +159,7 @@ export function planApply(running: Running, goal: Goal, settings: readonly Wante
   return {
     topology,
     goal,
-    settings,
+    settings: tried,
     differences: [...known, ...drifted],
     steps,
     losses: lossesOf(running, size, live),

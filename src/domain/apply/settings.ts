@@ -18,6 +18,8 @@ export interface WantedSetting {
   readonly value: string | undefined;
   /** Whether a running server can change it. */
   readonly isLive: boolean;
+  /** Servers accept it for compatibility, and do nothing with it. */
+  readonly isIgnored?: boolean;
 }
 
 /** What a running node has. */

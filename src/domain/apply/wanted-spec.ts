@@ -61,6 +61,15 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
   return { ...wanted, ...(current.seeded && { seeded: true }) };
 }
 
+/** Like {@link wantedSpec}, for a new topology, which can have the ports that are asked for. */
+export function specOfCopy(current: Spec, request: ApplyRequest): Spec {
+  const wanted = wantedSpec(current, request);
+  const ports = ['firstPort', 'firstSentinelPort'].filter(
+    (field) => field in wanted && typeof request.fields[field] === 'number',
+  );
+  return { ...wanted, ...Object.fromEntries(ports.map((field) => [field, request.fields[field]])) };
+}
+
 /** A quorum that was a majority stays one. Any other stays the same, up to the number of sentinels. */
 function quorumFor(current: Spec, sentinels: number): number {
   const isOwn = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);

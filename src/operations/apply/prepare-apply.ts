@@ -12,6 +12,7 @@ import { askedNow } from '../migration/migrate';
 import { remainingNodes } from '../node-handle';
 import { COPY_DATA_MS } from '../scaling/join-cluster';
 import { NotYet, waitUntil } from '../wait';
+import { checkSize } from './check-size';
 import { readRunning } from './read-running';
 import { trySettings } from './try-settings';
 
@@ -40,7 +41,9 @@ export async function prepareApply(
   const settings = isTried
     ? earlier.settings
     : await trySettings(monitor, topology, goal.wanted, directives, operation);
-  return planApply(await readRunning(monitor, topology, settings), goal, settings);
+  const plan = planApply(await readRunning(monitor, topology, settings), goal, settings);
+  const losses = await checkSize(monitor, plan, operation);
+  return { ...plan, losses: [...plan.losses, ...losses] };
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */

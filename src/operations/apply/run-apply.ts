@@ -30,12 +30,16 @@ import { askedNow } from '../migration/migrate';
 import { moveSlots } from '../migration/move-slots';
 import type { Migrations } from '../migration/running-migrations';
 import { explained, isData, type NodeHandle, remainingNodes } from '../node-handle';
+import { BackedOut } from '../restart/restart-all';
 import { rollingRestart } from '../restart/rolling-restart';
 import { addNodes, prepareAddition, removeAddition } from '../scaling/add-nodes';
+import { missingIndexes } from '../scaling/copy-settings';
 import { removeSpareNodes } from '../scaling/remove-node';
+import { removeUnkeptSnapshots } from '../sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
 import { ChangeRecord } from './change-record';
 import { configureDataNodes, configureSentinels, SettingsRestored } from './change-settings';
+import { additionOf } from './check-size';
 import { onceSlotsRest } from './prepare-apply';
 import { readRunning } from './read-running';
 
@@ -76,7 +80,9 @@ export async function runApply(
       remarks.push(...(await carryOut(run, step)));
     } catch (error) {
       const isUndone =
-        error instanceof SettingsRestored || (error instanceof LossRefused && step.kind === 'configure');
+        error instanceof SettingsRestored ||
+        error instanceof BackedOut ||
+        (error instanceof LossRefused && step.kind === 'configure');
       if (isUndone && step === plan.steps[0]) await record.withdraw();
       throw explained(text('{0} was only partly changed', plan.topology.name), error);
     }
@@ -106,8 +112,13 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
       await record.note({ restarting: false, image: undefined }, { image: plan.goal.wanted.image });
       return notes;
     }
-    case 'configure':
-      return configureDataNodes((await allNodes(run)).filter(isData), step.values, operation);
+    case 'configure': {
+      const nodes = (await allNodes(run)).filter(isData);
+      const losses = await configureDataNodes(nodes, step.values, operation);
+      // Nothing keeps them up to date anymore, but a start would load them.
+      if (step.values.get('save') === '') await removeUnkeptSnapshots(monitor, nodes);
+      return losses;
+    }
     case 'configureSentinels': {
       const sentinels = (await allNodes(run)).filter((node) => !isData(node));
       await configureSentinels(sentinels, monitoredName(plan.topology), step.values, operation);
@@ -120,11 +131,9 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
     case 'resize':
       return resize(run);
     case 'addReplica':
-      return add(run, { kind: 'replica', of: step.master.id });
     case 'addShard':
-      return add(run, { kind: 'shard', replicas: step.replicas });
     case 'addSentinels':
-      return add(run, { kind: 'sentinels', count: step.count, quorum: step.quorum });
+      return add(run, additionOf(step));
     case 'moveSlots': {
       // Emptied masters become replicas of others, and then nothing else shows that they were to leave.
       await record.note({ leaving: volumesOf(step.drained) });
@@ -148,6 +157,9 @@ async function resize(run: Run): Promise<Text[]> {
   await run.record.note({ leaving: [], rebalance: steps.some(({ kind }) => kind === 'moveSlots') });
   const remarks: Text[] = [];
   for (const step of steps) remarks.push(...(await carryOut(run, step)));
+  if (!steps.some((step) => step.kind === 'moveSlots' && step.drained.length === 0)) return remarks;
+  const [oldest, ...others] = (await allNodes(run)).filter(({ role }) => role === 'master');
+  for (const master of others) if (oldest) remarks.push(...(await missingIndexes(oldest, master)));
   return remarks;
 }
 
@@ -155,7 +167,7 @@ async function add({ monitor, plan, operation }: Run, request: AdditionRequest):
   const addition = await prepareAddition(monitor, plan.topology.id, request);
   // The topology has the old spec until the end, but new nodes start with the new settings.
   const spec = withSettingsOf(plan.goal.wanted, addition.spec);
-  return addNodes(monitor, { ...addition, spec }, operation);
+  return addNodes(monitor, { ...addition, spec }, operation, { slotsFollow: true });
 }
 
 async function remove(

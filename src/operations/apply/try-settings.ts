@@ -11,6 +11,7 @@ import { ServerError } from '../../redis/reply';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { explained } from '../node-handle';
 import { OVERRIDDEN, withTrialServer } from '../restart/trial-server';
+import { runningImage } from '../running-image';
 import { readConfig } from './read-running';
 
 /**
@@ -27,9 +28,10 @@ export async function trySettings(
 ): Promise<WantedSetting[]> {
   const node = topology.nodes.find(isDataNode);
   if (!node || directives.length === 0) return [];
-  const { image } = spec;
   const { signal } = operation;
   const engine = await monitor.connect();
+  const staysTheSame = spec.image === topology.spec?.image && topology.unfinishedChange?.image === undefined;
+  const image = staysTheSame ? await runningImage(engine, node.container.id, signal) : spec.image;
   await fetchImage(engine, image, operation);
   operation.step(text('Trying the settings on a temporary server'));
   const server = await serverVersionOf(engine, image, signal);
@@ -45,7 +47,7 @@ export async function trySettings(
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
     const settings: WantedSetting[] = [];
     for (const name of directives) settings.push(await examine(connection, name, linesOf(name, lines)));
-    return settings.filter((setting) => !isObsolete(setting));
+    return settings.map((setting) => (isObsolete(setting) ? { ...setting, isIgnored: true } : setting));
   }).catch((error: unknown) => {
     throw explained(text('The change could not be tried, so no node was changed'), error);
   });

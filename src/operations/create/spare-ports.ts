@@ -2,11 +2,7 @@ import type { Engine } from '../../docker/engine';
 import { demandHolder, portsOf } from '../../docker/shared-network';
 import { HOST_NAME } from '../../domain/connection-code/connection-info';
 import { Failure } from '../../domain/failure';
-import {
-  type AdditionRequest,
-  type AddressAllocation,
-  requestedNodes,
-} from '../../domain/scaling/plan-addition';
+import type { AddressAllocation } from '../../domain/scaling/plan-addition';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 
@@ -16,13 +12,13 @@ import { text } from '../../domain/text';
  */
 export async function allocateSparePorts(
   engine: Engine,
-  { id, name, nodes, joining = [] }: TopologySnapshot,
-  request: AdditionRequest,
+  { id, name, nodes, joining = [], missing }: TopologySnapshot,
+  kind: 'data' | 'sentinels',
+  count: number,
 ): Promise<AddressAllocation> {
-  const { data, sentinels } = portsOf(await demandHolder(engine, { topology: id, name }));
-  const used = new Set([...nodes, ...joining].map(({ port }) => port));
-  const free = (request.kind === 'sentinels' ? sentinels : data).filter((port) => !used.has(port));
-  const count = requestedNodes(request);
+  const published = portsOf(await demandHolder(engine, { topology: id, name }));
+  const used = new Set([...nodes, ...joining, ...(missing?.nodes ?? [])].map(({ port }) => port));
+  const free = published[kind].filter((port) => !used.has(port));
   if (free.length < count) {
     throw new Failure(text('{0} has too few spare ports: {1} needed, {2} left', name, count, free.length), {
       next: text(

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { type ContainerSettings, listTopologyContainers } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { LABEL } from '../../docker/labels';
-import { hostAddresses, networkAddresses } from '../../docker/networks';
 import { startServer } from '../../docker/start-server';
 import { listTopologyVolumes, removeVolume } from '../../docker/volumes';
 import { planNode } from '../../domain/create/plan-topology';
@@ -11,31 +10,35 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import {
   type AdditionPlan,
   type AdditionRequest,
-  type AddressAllocation,
   additionObstacle,
   planAddition,
-  requestedNodes,
 } from '../../domain/scaling/plan-addition';
 import { mayBeAllThatIsLeft } from '../../domain/scaling/plan-removal';
 import type { Secrets } from '../../domain/secrets';
 import { startupLines } from '../../domain/server-settings';
-import type { JoiningNode, TopologySnapshot } from '../../domain/snapshot';
-import { type Spec, sharesNetwork } from '../../domain/spec';
+import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { checkNetwork } from '../create/check-network';
-import { firstFreePort, highestPort, undo } from '../create/create-topology';
+import { undo } from '../create/create-topology';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { connectTo, launchNodes } from '../create/launch-nodes';
-import { allocateSparePorts } from '../create/spare-ports';
 import { explained, nodeHandles } from '../node-handle';
+import { imageIdOf, runningImage } from '../running-image';
 import { readSettings } from '../server-settings';
 import { issuerOf } from '../tls/topology-certificates';
+import { allocateAddresses } from './allocate-addresses';
 import { join, modelMaster } from './join-nodes';
 import { forgetAndErase, madeBy } from './remove-node';
+
+interface AdditionOptions {
+  /** The caller moves slots to a new shard, and then checks its search indexes: an atomic migration brings them along. */
+  readonly slotsFollow?: boolean;
+}
 
 /**
  * Adds nodes to a topology: creates their containers, joins them to the existing nodes, and checks all of them
@@ -48,13 +51,17 @@ export async function addNodes(
   monitor: EngineMonitor,
   plan: AdditionPlan,
   operation: OperationContext,
+  { slotsFollow = false }: AdditionOptions = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
   const topology = await monitor.askAll(plan.topologyId);
   if (!topology) throw new Failure(text('This topology no longer exists.'));
   const obstacle = additionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('{0} cannot be extended now: {1}', topology.name, obstacle));
-  await fetchImage(engine, plan.spec.image, operation);
+  const of = plan.request.kind === 'replica' ? plan.request.of : undefined;
+  const model = modelMaster(topology, of);
+  const image = await imageOfPeer(engine, model, plan.spec, operation.signal);
+  await fetchImage(engine, image, operation);
   const addition = randomUUID();
   const opened: NodeConnection[] = [];
   let joined: string[] = [];
@@ -65,12 +72,10 @@ export async function addNodes(
       ...(await monitor.credentials.secretsOf(topology.id)),
       ...(topology.spec?.tls && { issuer: await issuerOf(monitor, topology, operation.signal) }),
     };
-    const of = plan.request.kind === 'replica' ? plan.request.of : undefined;
-    const model = modelMaster(topology, of);
     const inherited = model ? startupLines(await readSettings(await monitor.connectionTo(model.id))) : [];
     const added = await make(
       engine,
-      { ...plan, inherited },
+      { ...plan, inherited, image },
       addition,
       secrets,
       monitor.containerSettings(),
@@ -85,7 +90,7 @@ export async function addNodes(
       operation,
     );
     await operation.proveLock?.();
-    remarks = await join(monitor, topology, added, plan.spec, operation, of);
+    remarks = await join(monitor, topology, added, plan.spec, operation, { of, slotsFollow });
     throwIfCancelled(operation.signal);
     joined = added.map((m) => m.containerId);
   } catch (error) {
@@ -105,18 +110,31 @@ export async function addNodes(
   return remarks;
 }
 
+/** New nodes run what their peers run, which is not what the spec's tag means once a pull has moved it. */
+async function imageOfPeer(
+  engine: Engine,
+  peer: NodeSnapshot | undefined,
+  spec: Spec,
+  signal: AbortSignal,
+): Promise<string> {
+  if (!peer) return spec.image;
+  const image = await runningImage(engine, peer.container.id, signal);
+  const id = await imageIdOf(engine, image, signal);
+  return id === undefined || id === (await imageIdOf(engine, spec.image, signal)) ? spec.image : image;
+}
+
 async function make(
   engine: Engine,
-  plan: AdditionPlan & { readonly inherited: readonly string[] },
+  plan: AdditionPlan & { readonly inherited: readonly string[]; readonly image: string },
   addition: string,
   secrets: Secrets,
   containers: ContainerSettings,
   operation: OperationContext,
   opened: NodeConnection[],
 ) {
-  const { spec, topologyId, network, places } = plan;
-  const server = await serverVersionOf(engine, spec.image, operation.signal);
-  const start = await serverStartOf(engine, spec.image, operation.signal);
+  const { spec, topologyId, network, places, image } = plan;
+  const server = await serverVersionOf(engine, image, operation.signal);
+  const start = await serverStartOf(engine, image, operation.signal);
   const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const configured = { ...spec, extraConfig: [...spec.extraConfig, ...plan.inherited] };
   const nodes = places.map((p) =>
@@ -124,7 +142,7 @@ async function make(
   );
   return launchNodes(
     engine,
-    { topologyId, spec, network, nodes, start, containers, addition },
+    { topologyId, spec, image, network, nodes, start, containers, addition },
     secrets,
     operation,
     opened,
@@ -218,58 +236,6 @@ export async function prepareAddition(
   const plan = planAddition(topology, request, await allocateAddresses(engine, topology, request));
   if (plan.kind === 'cannot') throw refuse(plan.why);
   return plan;
-}
-
-/** First sentinel port for a topology without sentinels. */
-const FIRST_SENTINEL_PORT = 26_379;
-
-/** Finds free ports and addresses for an addition. @throws Failure when there are none; Cancelled */
-async function allocateAddresses(
-  engine: Engine,
-  topology: TopologySnapshot,
-  request: AdditionRequest,
-): Promise<AddressAllocation> {
-  if (sharesNetwork(topology.spec)) return allocateSparePorts(engine, topology, request);
-  const count = requestedNodes(request);
-  const [first, addresses] = await Promise.all([
-    firstPort(engine, topology, request, count),
-    freeAddresses(engine, topology, count),
-  ]);
-  const ports = Array.from({ length: count }, (_, i) => first + i);
-  return { addresses, ports, machines: engine.machines };
-}
-
-/** The first free port after those of the same kind of node, so that numbering continues. */
-function firstPort(
-  engine: Engine,
-  { nodes, shape }: TopologySnapshot,
-  request: AdditionRequest,
-  count: number,
-): Promise<number> {
-  const sentinels = request.kind === 'sentinels';
-  const kin = nodes.filter((n) => (n.intended === 'sentinel') === sentinels).map((n) => n.port);
-  const from = kin.length > 0 ? Math.max(...kin) + 1 : FIRST_SENTINEL_PORT;
-  return firstFreePort(engine, from, count, highestPort(shape));
-}
-
-async function freeAddresses(
-  engine: Engine,
-  { name, nodes, joining = [] }: TopologySnapshot,
-  count: number,
-): Promise<string[]> {
-  const network = nodes.find((n) => n.container.networkName)?.container.networkName;
-  if (network === undefined) throw new Failure(text('{0} has no network', name));
-  const { subnet, gateway, held } = await networkAddresses(engine, network);
-  const address = hostAddresses(subnet, gateway);
-  const taken = new Set([...held, ...[...nodes, ...joining].map((n) => n.container.ip)]);
-  const found: string[] = [];
-  try {
-    for (let i = 0; found.length < count; i++) if (!taken.has(address(i))) found.push(address(i));
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    throw new Failure(text('The network {0} has no free address', network), { why: subnet, cause: error });
-  }
-  return found;
 }
 
 /**

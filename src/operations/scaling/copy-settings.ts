@@ -1,8 +1,10 @@
 import type { Engine } from '../../docker/engine';
+import { serverFacts } from '../../domain/parse/info';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { keepsOwnValue } from '../../domain/server-settings';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { infoOf } from '../backup/keyspace';
 import { indexesOf } from '../backup/module-data';
 import { monitorCommands } from '../create/configure-sentinels';
 import type { NodeHandle } from '../node-handle';
@@ -39,11 +41,23 @@ export async function copySettings(
   const [needed, loaded] = await Promise.all([modulesOf(model), modulesOf(added)]);
   for (const name of needed)
     if (!loaded.includes(name)) remarks.push(differs(added, model, `loadmodule ${name}`));
-  return added.role === 'master' ? [...remarks, ...(await missingIndexes(model, added))] : remarks;
+  return remarks;
 }
 
-/** A replica gets the search indexes with its master's data, but they do not move with slots. */
-async function missingIndexes(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
+/** A new node gets the image of its peers, unless that was deleted by force. @throws NoRoute, NoReply, ServerError */
+export async function otherVersion(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
+  const versionOf = async (node: NodeHandle): Promise<string> => {
+    const { product, version } = serverFacts(await infoOf(node, 'server'));
+    return `${product} ${version}`;
+  };
+  const [wanted, found] = [await versionOf(model), await versionOf(added)];
+  return wanted === found
+    ? []
+    : [text('{0} runs another version ({1}) than {2} ({3}).', added.name, found, model.name, wanted)];
+}
+
+/** A replica gets the search indexes with its master's data. A master gets them only with an atomic migration. */
+export async function missingIndexes(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
   const [needed, present] = await Promise.all([indexesOf(model), indexesOf(added)]);
   const missing = needed.filter((name) => !present.includes(name));
   if (missing.length === 0) return [];

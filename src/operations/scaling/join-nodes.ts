@@ -14,9 +14,10 @@ import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { isData, type NodeHandle, remainingNodes, singleMaster } from '../node-handle';
+import { removeUnkeptSnapshots } from '../sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
 import { NotYet, settleAll, waitUntil } from '../wait';
-import { copyMonitorOptions, copySettings } from './copy-settings';
+import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
 import { COPY_DATA_MS, joinCluster } from './join-cluster';
 
 /**
@@ -24,6 +25,7 @@ import { COPY_DATA_MS, joinCluster } from './join-cluster';
  * after an interruption.
  * @param spec the topology's spec after the addition
  * @param of the id of the master that a new replica follows. By default, that of the shard that it was created for
+ * @param slotsFollow whether the caller checks the search indexes of a new shard itself
  * @returns remarks on how the new nodes still differ from their peers
  * @throws Failure, Cancelled
  */
@@ -33,7 +35,7 @@ export async function join(
   added: readonly NodeHandle[],
   spec: Spec,
   operation: OperationContext,
-  of?: string,
+  { of, slotsFollow }: { readonly of?: string | undefined; readonly slotsFollow?: boolean } = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
   const present = await remainingNodes(monitor, topology);
@@ -43,7 +45,11 @@ export async function join(
       const peers = present.filter((peer) => isData(peer) === isData(node));
       const master = modelMaster(topology, of, node.shard);
       const model = peers.find(({ containerId }) => containerId === master?.container.id) ?? peers[0];
-      return model ? copySettings(model, node, peers) : [];
+      if (!model) return [];
+      const remarks = [...(await copySettings(model, node, peers)), ...(await otherVersion(model, node))];
+      return node.role === 'master' && !slotsFollow
+        ? [...remarks, ...(await missingIndexes(model, node))]
+        : remarks;
     }),
   );
   const remarks = copied.flat();
@@ -75,6 +81,13 @@ export async function join(
   }
   operation.step(text('Checking that it is ready'));
   assertChecks(await checkTopology(spec, [...present, ...added], PROOF_MS, operation.signal));
+  if (added.some(({ role }) => role === 'replica')) {
+    const followed = modelMaster(topology, of, added[0]?.shard)?.container.id;
+    const master = added.some(({ role }) => role === 'master')
+      ? []
+      : present.filter(({ containerId }) => containerId === followed);
+    await removeUnkeptSnapshots(monitor, [...master, ...added]);
+  }
   for (const m of added) await markComplete(engine, [{ id: m.containerId }]);
   return remarks;
 }

@@ -1,12 +1,17 @@
-import { window } from 'vscode';
+import { window, workspace } from 'vscode';
 import { type ApplyProposal, proposeApply } from '../../app/proposals/apply';
 import { proposeCopy } from '../../app/proposals/copy';
 import type { Question } from '../../app/proposals/proposal';
 import { programsDocument } from '../../app/reports/operation-reports';
 import { changeRequest, fromOtherFile } from '../../app/requested-changes';
 import { queryTopology } from '../../app/topologies';
-import { CannotChangeInPlace, describeDifference } from '../../domain/apply/apply-plan';
-import type { ApplyRequest } from '../../domain/apply/wanted-spec';
+import {
+  CannotChangeInPlace,
+  type Difference,
+  describeDifference,
+  isPort,
+} from '../../domain/apply/apply-plan';
+import { type ApplyRequest, specOfCopy } from '../../domain/apply/wanted-spec';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
@@ -25,6 +30,7 @@ import { askingAboutLoss } from './accept-loss';
 import { inform, offerCommand, offerPassword } from './inform';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { fileOf, updateFile } from './update-file';
 
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
 export const changeSettings: Command = async (from, args) => {
@@ -77,12 +83,16 @@ export async function reviewAndApply(
       proposeApply(context, topology, request, operation),
     );
   } catch (error) {
-    if (error instanceof CannotChangeInPlace) return offerCopy(context, topology, error, mark);
+    if (error instanceof CannotChangeInPlace)
+      return offerCopy(context, topology, request, error.differences, mark);
     throw error;
   }
+  if (!proposal.changes && proposal.differences.some(isPort))
+    return offerCopy(context, topology, request, proposal.differences, mark);
+  const file = mark === undefined && proposal.changes ? await fileOf(topology) : undefined;
   if (proposal.changes)
     await confirm(
-      { ...proposal, remarks: [...fileRemarks(topology, mark), ...proposal.remarks] },
+      { ...proposal, remarks: [...(file ? [] : fileRemarks(topology, mark)), ...proposal.remarks] },
       t('Apply'),
     );
   const at = monitor.now();
@@ -90,15 +100,23 @@ export async function reviewAndApply(
   const { summary, programs, backup } = applied;
   const kept = backup === undefined ? [] : [text('The previous data is kept as "{0}".', backup)];
   const remarks = [...applied.remarks, ...kept];
+  const fields = [
+    ...new Set([...Object.keys(request.fields), ...applied.differences.map(({ field }) => field)]),
+  ];
+  const offers = file
+    ? [{ title: t('Update File'), run: () => updateFile(file, proposal.wanted, fields) }]
+    : [];
+  if (file) remarks.push(text('{0} does not have this change yet.', workspace.asRelativePath(file.uri)));
   // Without a button, VS Code would show only the first line.
   if (programs.length === 0)
     return inform(
       log,
       paragraph(summary, remarks),
+      ...offers,
       offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
     );
   const cause = text('Changing {0}', name);
-  inform(log, paragraph(summary, [...remarks, programsOutcome(programs)]), {
+  inform(log, paragraph(summary, [...remarks, programsOutcome(programs)]), ...offers, {
     title: t('Show Report'),
     run: () => context.showReport(localize(cause), programsDocument(name, { at, cause, shape, programs })),
   });
@@ -113,9 +131,11 @@ function fileRemarks(topology: TopologySnapshot, mark: string | undefined): Text
 async function offerCopy(
   context: CommandContext,
   source: TopologySnapshot,
-  { wanted, differences }: CannotChangeInPlace,
+  request: ApplyRequest,
+  differences: readonly Difference[],
   mark: string | undefined,
 ): Promise<void> {
+  const wanted = specOfCopy(specToRepeat(source), request);
   const offer = {
     title: text('{0} cannot be changed in place', source.name),
     remarks: [text('These changes need a new topology, which can start with a copy of the data.')],

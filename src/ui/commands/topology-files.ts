@@ -346,7 +346,7 @@ function comparedFields(
 ): string {
   const names = new Set([...Object.keys(fields), ...differences.map(({ field }) => field)]);
   return [...names]
-    .filter((name) => !CREATION_FIELDS.includes(name))
+    .filter((name) => !CREATION_FIELDS.includes(name) || differences.some(({ field }) => field === name))
     .flatMap((name) => {
       const differing = differences
         .filter(({ field }) => field === name)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../src/domain/text';
 import type { NodeHandle } from '../../../src/operations/node-handle';
-import { copySettings } from '../../../src/operations/scaling/copy-settings';
+import { missingIndexes } from '../../../src/operations/scaling/copy-settings';
 
 /** A server without settings or users. Only the official images of Redis 8 have FT._LIST. */
 function server(name: string, role: string, indexes: readonly string[]): NodeHandle {
@@ -10,11 +10,11 @@ function server(name: string, role: string, indexes: readonly string[]): NodeHan
   return { name, role, connection: { batch, batchBytes: batch } } as unknown as NodeHandle;
 }
 
-test('the search indexes that a new master lacks are named, but not those that a replica will get', async () => {
+test('the search indexes that a new master lacks are named, unless a migration has brought them', async () => {
   const model = server('old', 'master', ['books', 'films']);
-  const remarks = await copySettings(model, server('new', 'master', ['films']), [model]);
+  const remarks = await missingIndexes(model, server('new', 'master', ['films']));
   expect(remarks.map((remark) => render(remark))).toEqual([
     expect.stringContaining('indexes of old (books)'),
   ]);
-  expect(await copySettings(model, server('new', 'replica', []), [model])).toEqual([]);
+  expect(await missingIndexes(model, server('new', 'master', ['films', 'books']))).toEqual([]);
 });

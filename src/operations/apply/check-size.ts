@@ -1,0 +1,79 @@
+import { type ApplyPlan, allSteps, type SizeStep } from '../../domain/apply/apply-plan';
+import { planShares } from '../../domain/apply/plan-size';
+import { Failure } from '../../domain/failure';
+import { LossRefused } from '../../domain/loss';
+import { chooseMethod } from '../../domain/migration/migration-method';
+import { movingObstacle, slotsByMaster } from '../../domain/migration/moves';
+import type { OperationContext } from '../../domain/operation-context';
+import type { AdditionRequest } from '../../domain/scaling/plan-addition';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { checkMoves } from '../migration/check-moves';
+import { countMoves, MigrationNodes } from '../migration/migration-node';
+import { lostCompactionRules } from '../migration/time-series-rules';
+import { explained } from '../node-handle';
+import { demandPlaceFor } from '../scaling/allocate-addresses';
+
+type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;
+
+const isAddition = (step: SizeStep): step is AdditionStep => step.kind.startsWith('add');
+
+export function additionOf(step: AdditionStep): AdditionRequest {
+  if (step.kind === 'addReplica') return { kind: 'replica', of: step.master.id };
+  if (step.kind === 'addShard') return { kind: 'shard', replicas: step.replicas };
+  return { kind: 'sentinels', count: step.count, quorum: step.quorum };
+}
+
+/**
+ * Asks now what the steps of a resize would each ask in their turn, when earlier ones have changed the topology already.
+ * @returns the losses that moving the slots would cause
+ * @throws Failure, Cancelled
+ */
+export async function checkSize(
+  monitor: EngineMonitor,
+  plan: ApplyPlan,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const { topology } = plan;
+  const steps = plan.steps.flatMap((step) => (step.kind === 'resize' ? step.steps : []));
+  const additions = steps.filter(isAddition).map(additionOf);
+  await demandPlaceFor(await monitor.connect(), topology, additions);
+  const move = steps.find((step) => step.kind === 'moveSlots');
+  // What an interrupted change has left open is closed first.
+  if (!move || topology.unfinishedChange) return [];
+  const obstacle = movingObstacle(topology);
+  if (obstacle)
+    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle), {
+      next: text('Nothing was changed.'),
+    });
+  // Another version may move slots in another way, and another limit leaves other room.
+  const changesServers = allSteps(plan).some(
+    (step) => step.kind === 'restart' || (step.kind === 'configure' && step.values.has('maxmemory')),
+  );
+  const added = additions
+    .filter(({ kind }) => kind === 'shard')
+    .map((_, i) => ({ id: `new-${i}`, name: '', slots: [] }));
+  const shares = planShares([...slotsByMaster(topology), ...added], move.drained);
+  if (changesServers || shares.kind !== 'move') return [];
+  if (added.length === 0)
+    return checkMoves(monitor, topology, shares.moves, { ...operation, acceptLoss: false }).then(
+      () => [],
+      (error: unknown) => {
+        if (error instanceof LossRefused) return [error.what];
+        throw error;
+      },
+    );
+  if (chooseMethod(topology, shares.moves).method === 'atomic') return [];
+  const nodes = new MigrationNodes(monitor, topology);
+  try {
+    return await lostCompactionRules(
+      nodes,
+      await countMoves(shares.moves, async (id) => nodes.of(id)),
+      operation.signal,
+    );
+  } catch (error) {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  } finally {
+    nodes.close();
+  }
+}

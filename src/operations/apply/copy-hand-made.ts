@@ -1,0 +1,121 @@
+import { changedDirectives, FIELD_OF_DIRECTIVE } from '../../domain/apply/settings';
+import { REWRITE } from '../../domain/failover/failover-plan';
+import type { OperationContext } from '../../domain/operation-context';
+import { isDataNode } from '../../domain/restart/restart-plan';
+import { differingUsers } from '../../domain/server-settings';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { dataMasters } from '../backup/data-masters';
+import { describedSettings, handMadeSettings } from '../hand-made';
+import { explained } from '../node-handle';
+import { OVERRIDDEN } from '../restart/trial-server';
+import { applySettings, readSettings } from '../server-settings';
+
+/** What only the masters of a topology have, and not its description. Contains passwords. */
+export interface HandMade {
+  readonly config: ReadonlyMap<string, string>;
+  readonly users: ReadonlyMap<string, readonly string[]>;
+  /** Names of the settings and users that a copy does not get. */
+  readonly left: readonly string[];
+}
+
+/** These depend on the shape, size or login of a topology, so they could cost a copy its data, or lock us out of it. */
+const NOT_FOR_COPIES =
+  /^(requirepass|min-(replicas|slaves)-|tls-|cluster-(announce|preferred)|(replica|slave)-announce)/;
+
+/**
+ * Reads what was set by hand on the masters, for a copy. Changes nothing.
+ * @param wanted the spec of the copy, whose own changes take precedence
+ * @throws Failure, Cancelled
+ */
+export async function readHandMade(
+  monitor: EngineMonitor,
+  sourceId: string,
+  wanted: Spec,
+  signal: AbortSignal,
+): Promise<HandMade> {
+  const { topology, masters } = await dataMasters(monitor, sourceId);
+  const { spec } = topology;
+  const [config, users, left] = [
+    new Map<string, string>(),
+    new Map<string, readonly string[]>(),
+    new Set<string>(),
+  ];
+  if (!spec || !masters[0]) return { config, users, left: [] };
+  const requested = changedDirectives(spec, wanted);
+  try {
+    const described = await describedSettings(monitor, topology, spec, masters[0], signal);
+    for (const { id } of masters) {
+      const running = await readSettings(await monitor.connectionTo(id));
+      for (const name of handMadeSettings(running, described)) {
+        const value = running.config?.get(name) ?? '';
+        const isDescribed =
+          OVERRIDDEN.includes(name) && spec.extraConfig.some((line) => line.startsWith(name));
+        if (requested.includes(name) || isDescribed) continue;
+        if (
+          FIELD_OF_DIRECTIVE.has(name) ||
+          NOT_FOR_COPIES.test(name) ||
+          (config.get(name) ?? value) !== value
+        )
+          left.add(name);
+        else config.set(name, value);
+      }
+      for (const name of differingUsers(running, described)) {
+        const rules = running.users?.get(name);
+        if (rules && !described.users?.has(name)) users.set(name, rules);
+        else left.add(`user ${name}`);
+      }
+    }
+  } catch (error) {
+    throw explained(text('The settings of {0} could not be read', topology.name), error);
+  }
+  for (const name of left) config.delete(name);
+  return { config, users, left: [...left] };
+}
+
+/**
+ * Gives all data nodes of a copy what was set by hand on its source.
+ * @returns remarks on what they have got, and what not
+ * @throws Failure
+ */
+export async function copyHandMade(
+  monitor: EngineMonitor,
+  source: TopologySnapshot,
+  copy: TopologySnapshot,
+  handMade: HandMade,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const names = [...handMade.config.keys(), ...[...handMade.users.keys()].map((name) => `user ${name}`)];
+  const left = new Set(handMade.left);
+  try {
+    for (const node of names.length > 0 ? copy.nodes.filter(isDataNode) : []) {
+      operation.step(text('Changing the settings of {0}', node.name));
+      const connection = await monitor.connectionTo(node.id);
+      const present = await readSettings(connection);
+      const own = present.users ?? new Map();
+      // A user of the same name is one that the copy needs itself.
+      const users = new Map([...handMade.users, ...own]);
+      const { changed } = await applySettings(connection, { config: handMade.config, users });
+      for (const name of names)
+        if (
+          !changed.includes(name) &&
+          !(present.config?.has(name) && present.config.get(name) === handMade.config.get(name))
+        )
+          left.add(name);
+      await connection.run(REWRITE, 15_000);
+    }
+  } catch (error) {
+    throw explained(text('The settings of {0} could not be copied', source.name), error);
+  }
+  const copied = names.filter((name) => !left.has(name));
+  return [
+    ...(copied.length > 0
+      ? [text('What was set by hand on {0} was copied too: {1}.', source.name, copied.join(', '))]
+      : []),
+    ...(left.size > 0
+      ? [text('This was set by hand on {0}, and was not copied: {1}.', source.name, [...left].join(', '))]
+      : []),
+  ];
+}

@@ -1,0 +1,23 @@
+import { isDataNode } from '../../domain/restart/restart-plan';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { imageIdOf, runningImage } from '../running-image';
+
+/** Says that a tag means another image than a topology runs under that name. @throws Failure, Cancelled */
+export async function movedTag(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  image: string,
+): Promise<Text[]> {
+  const node = topology.nodes.find(isDataNode);
+  if (!node || image !== topology.spec?.image || topology.unfinishedChange?.image !== undefined) return [];
+  const engine = await monitor.connect();
+  const [meant, running] = [
+    await imageIdOf(engine, image),
+    await imageIdOf(engine, await runningImage(engine, node.container.id)),
+  ];
+  return meant === undefined || meant === running
+    ? []
+    : [text('{0} now means another image than the one that {1} runs.', image, topology.name)];
+}

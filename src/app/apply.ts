@@ -65,7 +65,7 @@ const unappliedRemarks = (request: ApplyRequest, plan: ApplyPlan): Text[] => [
   ...overrideRemarks(plan),
   ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
     text(
-      '{0} is not applied: a topology keeps its ports. Set it back to {1}, or create a copy with the data to get {2} (--copy-to).',
+      '{0} is not applied: a topology keeps its ports. Set it to {1}, or create a copy with the data to get {2} (--copy-to).',
       field,
       from,
       to,

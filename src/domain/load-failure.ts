@@ -20,9 +20,11 @@ const CAUSES: readonly (readonly [RegExp, Text])[] = [
   [/unexpected EOF|short read/i, text('The file is truncated or damaged.')],
 ];
 
-/** What every server warns of on some machines, and what modules say about themselves. */
-const BESIDE_THE_POINT =
-  /^WARNING|^Warning: no config file|^Server (started|initialized)|^<\w+> (?!.*(\b(failed|invalid|could not|cannot|can't)\b|error:))/i;
+/** What servers warn of on some machines, whether they start or not. */
+const BESIDE_THE_POINT = /^(WARNING|Warning: no config file|Server (started|initialized))/;
+
+/** A module may warn and carry on. If it gives up, the server says so itself. */
+const OF_MODULE = /^<\w+> /;
 
 const COMPLAINT = /error|can't|fatal|unknown|unresolved|invalid|wrong|fail|exiting|abort|not found|denied/i;
 
@@ -35,7 +37,9 @@ export function lastComplaint(output: string): string | undefined {
   const warnings = parseLog(output)
     .filter(({ level, message }) => level !== 'notice' && !BESIDE_THE_POINT.test(message))
     .map(({ message }) => message);
-  return warnings.some((message) => COMPLAINT.test(message)) ? warnings.slice(-3).join('; ') : undefined;
+  return warnings.some((message) => !OF_MODULE.test(message) && COMPLAINT.test(message))
+    ? warnings.slice(-3).join('; ')
+    : undefined;
 }
 
 /** Explains from a server's last output why it exited instead of loading a snapshot. */

@@ -89,7 +89,7 @@ export function carryNotes({ master, replica, config, users, left }: Carry): Tex
   ];
 }
 
-/** A replica as it will be once it has what it lacks. */
+/** A replica as it will be once it has what it lacks, and has restarted, after which it copies what it has rejected. */
 export function withCarried(carries: readonly Carry[], replica: Participant): Participant {
   const carry = carries.find((one) => one.replica.name === replica.name);
   if (!carry) return replica;
@@ -101,7 +101,7 @@ export function withCarried(carries: readonly Carry[], replica: Participant): Pa
     ...replica,
     config: replica.config && new Map([...replica.config, ...carry.config]),
     users: replica.users && new Map([...replica.users, ...carry.users]),
-    info: new Map([...replica.info, ...memory]),
+    info: new Map([...replica.info, ...memory, ['unexpected_error_replies', '0']]),
   };
 }
 

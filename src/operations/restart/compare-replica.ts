@@ -17,6 +17,8 @@ export type Comparison =
   | { readonly kind: 'different'; readonly example: string }
   | { readonly kind: 'unchecked'; readonly note: Text };
 
+type NodeName = Pick<NodeSnapshot, 'id' | 'name'>;
+
 interface Pair {
   readonly master: Server;
   readonly replica: Server;
@@ -38,11 +40,11 @@ const EXPIRING_MS = 5000;
  */
 export async function compareReplica(
   monitor: EngineMonitor,
-  masterNode: NodeSnapshot,
-  replicaNode: NodeSnapshot,
+  masterNode: NodeName,
+  replicaNode: NodeName,
   operation: OperationContext,
 ): Promise<Comparison> {
-  const open = (node: NodeSnapshot): Server => ({
+  const open = (node: NodeName): Server => ({
     name: node.name,
     connection: ownConnection(monitor, node),
   });

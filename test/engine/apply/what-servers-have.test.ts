@@ -165,7 +165,7 @@ test(
     });
     const applied = await (await bed.propose(moved)).run(work());
     expect(applied.differences.map(({ field }) => field)).toContain('maxmemoryMb');
-    expect(said(applied.remarks)).toContain(`Set it back to ${firstPort}`);
+    expect(said(applied.remarks)).toContain(`Set it to ${firstPort}`);
     expect(await readDifferences(bed.app, bed.get(bed.id), moved)).toEqual([
       { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), inPlace: false },
     ]);

@@ -1,0 +1,32 @@
+import type { Participant } from '../../domain/failover/readiness';
+import type { OperationContext } from '../../domain/operation-context';
+import { type Text, text } from '../../domain/text';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import type { FailoverNode } from '../node-handle';
+import { compareReplica } from '../restart/compare-replica';
+
+/**
+ * The loss if a replica takes over that has rejected commands of its master, as one of another version does. A full
+ * synchronization since may have made up for them, so their data decides.
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function skippedWrites(
+  monitor: EngineMonitor,
+  master: FailoverNode,
+  to: FailoverNode,
+  { info }: Participant,
+  operation: OperationContext,
+): Promise<Text[]> {
+  if (!(Number(info.get('unexpected_error_replies')) > 0)) return [];
+  const comparison = await compareReplica(monitor, master, to, operation);
+  return comparison.kind === 'different'
+    ? [
+        text(
+          '{0} has rejected writes of {1}, and they would be lost (for example {2}).',
+          to.name,
+          master.name,
+          comparison.example,
+        ),
+      ]
+    : [];
+}

@@ -18,7 +18,7 @@ export async function skippedWrites(
   operation: OperationContext,
 ): Promise<Text[]> {
   if (!(Number(info.get('unexpected_error_replies')) > 0)) return [];
-  const comparison = await compareReplica(monitor, master, to, operation);
+  const comparison = await compareReplica(monitor, master.place, to.place, operation);
   return comparison.kind === 'different'
     ? [
         text(

@@ -4,6 +4,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { runFailover } from '../../../src/operations/failover/run-failover';
 import { ownConnection } from '../../../src/operations/node-handle';
 import { compareReplica } from '../../../src/operations/restart/compare-replica';
 import { BackedOut } from '../../../src/operations/restart/restart-all';
@@ -43,14 +44,17 @@ async function whileSending<T>(
   }
 }
 
-test.each([[[]], [['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']]])(
-  'a single server with %j keeps writes that its new version cannot replay',
-  async (extraConfig) => {
+test.each([
+  ['redis:8.0', []],
+  ['redis:8.6', ['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']],
+])(
+  'a single server keeps writes that its new version cannot replay: %s starts from a snapshot with %j',
+  async (image, extraConfig) => {
     await bed.begin('replication', 'valkey/valkey:8.1', { replicas: 0, extraConfig });
     const master = bed.master(bed.id);
     await bed.run(master, 'SET', 'order', 'open');
     await bed.run(master, 'SET', 'order', 'paid', 'IFEQ', 'open');
-    await bed.apply(only({ image: 'redis:8.0' }));
+    await bed.apply(only({ image }));
     expect(await bed.run(master, 'GET', 'order')).toBe('paid');
     expect(await bed.run(master, 'INFO', 'persistence')).toContain('rdb_last_load_keys_loaded:1\r');
     expect(await bed.setting('aof-use-rdb-preamble')).toEqual([extraConfig.length > 0 ? 'no' : 'yes']);
@@ -135,6 +139,22 @@ test.each<[Shape, Partial<Spec>]>([
     await bed.apply(only({ image: 'redis:7.0' }));
     expect(versions(bed.get(bed.id))).toEqual(['redis 7']);
     await expectKept();
+  },
+  LONG,
+);
+
+test(
+  'after an interrupted change, a failover to a replica that has rejected a write is a loss',
+  async () => {
+    await bed.begin('replication', 'valkey/valkey:8.1', { replicas: 1 });
+    const canceling = work((step, cancel) => step.startsWith('Comparing') && cancel());
+    await bed.run(bed.master(bed.id), 'SET', 'order', 'new');
+    await expect(bed.apply(only({ image: 'redis:8.0' }), canceling)).rejects.toThrow(Cancelled);
+    for (const command of [...CONDITIONAL, ['WAIT', '1', '2000']])
+      await bed.run(bed.master(bed.id), ...command);
+    await expect(runFailover(bed.monitor, bed.id, undefined, work())).rejects.toThrow(
+      /would be lost.*"order"/,
+    );
   },
   LONG,
 );

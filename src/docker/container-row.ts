@@ -121,6 +121,15 @@ export const holderIn = (rows: readonly ContainerRow[], topologyId: string): Con
       !labels && rawLabels[LABEL.topology] === topologyId && LABEL.dataPorts in rawLabels,
   );
 
+/**
+ * Whether a container was connected to an earlier network of this name: it keeps that one's id, and does not start.
+ * Podman lists the name in place of the id.
+ */
+export const isInFormerNetwork = (
+  { networkName, networkId }: ContainerFacts,
+  { id, name }: { readonly id: string; readonly name: string },
+): boolean => networkName === name && ![undefined, id, name].includes(networkId);
+
 /** Gives a node that shares a network the ports and the network that the engine lists only for the holder. */
 export function withSharedNetwork(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
   const { labels, facts } = row;

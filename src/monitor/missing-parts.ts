@@ -1,4 +1,4 @@
-import { type ContainerRow, holderIn } from '../docker/container-row';
+import { type ContainerRow, holderIn, isInFormerNetwork } from '../docker/container-row';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../docker/networks';
@@ -54,13 +54,9 @@ export function findGaps(
   return found;
 }
 
-/** A stopped container keeps the id of its network, and does not start in another one of the same name. */
 function lacksNetwork(containers: readonly ContainerRow[], network: NetworkRow | undefined): boolean {
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
-  if (!network) return true;
-  return containers.some(
-    ({ facts }) => facts.networkName === network.name && (facts.networkId ?? network.id) !== network.id,
-  );
+  return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
 }
 
 /** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */

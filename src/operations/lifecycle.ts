@@ -83,9 +83,13 @@ export async function startNodes(
 ): Promise<readonly Remark[]> {
   const starting = (name: string) => text('Starting {0}', name);
   if (nodeIds.length > 0) await monitor.relist();
-  for (const topology of toRebuild(monitor, nodeIds)) await rebuild(monitor, topology, operation);
+  const wanted = new Set(nodeIds);
+  for (const topology of toRebuild(monitor, nodeIds)) {
+    for (const { id } of strandedIn(topology)) wanted.add(id);
+    await rebuild(monitor, topology, operation);
+  }
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
-  const stopped = await notRunning(monitor, nodeIds, operation.signal);
+  const stopped = await notRunning(monitor, [...wanted], operation.signal);
   await discardSyncSnapshots(monitor, stopped);
   const first = await replicasAhead(monitor, stopped);
   const rest = stopped.filter((id) => !first.includes(id));
@@ -117,6 +121,9 @@ export function toRebuild({ store }: EngineMonitor, nodeIds: readonly string[]):
 
 const isUp = ({ container: { state } }: NodeSnapshot): boolean => state === 'running' || state === 'paused';
 
+const strandedIn = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
+  missing?.network || missing?.holder ? nodes.filter(isUp) : [];
+
 /**
  * Creates what was removed from a topology. Nodes that run without their network are stopped first.
  * @param suggestedImage for a topology of which nothing records the image
@@ -128,7 +135,7 @@ export async function rebuild(
   operation: OperationContext,
   suggestedImage?: string,
 ): Promise<void> {
-  const stranded = topology.missing?.network || topology.missing?.holder ? topology.nodes.filter(isUp) : [];
+  const stranded = strandedIn(topology);
   const loss = joinTexts(await lossByStopping(monitor, stranded), '. ');
   refuseLoss(
     operation,

@@ -1,3 +1,4 @@
+import { isStopped } from '../capabilities';
 import { vitalMachines } from '../create/placement';
 import { formatBytes } from '../format';
 import { monitoredName, sentinelViews } from '../node-health';
@@ -231,7 +232,7 @@ function cost(snapshot: TopologySnapshot, { hold, absent }: Pick<SwitchPlan, 'ho
     said.push(text('Connections to the old master are closed, so that clients reconnect to the new one'));
   for (const ref of absent) {
     const node = nodeByRef(snapshot, ref);
-    const stopped = node?.intended !== 'sentinel' && node?.container.state === 'exited';
+    const stopped = node && node.intended !== 'sentinel' && isStopped({ nodes: [node] });
     // The configuration file of a stopped node is changed instead, and a cluster node learns from the others.
     if (!stopped) said.push(text('{0} is not responding and is left unchanged', ref.name));
   }
@@ -290,7 +291,7 @@ function promotion(
   const others = family.filter((n) => n.answer.kind === 'data').map(nodeRef);
   const old = masterOf(node, snapshot);
   // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.
-  const isSilent = method === 'promote' && old?.answer.kind !== 'data' && old?.container.state !== 'exited';
+  const isSilent = method === 'promote' && old && old.answer.kind !== 'data' && !isStopped({ nodes: [old] });
   const fenced = old && isSilent && old.container.id ? nodeRef(old) : undefined;
   const to = newMasterRef(snapshot, node);
   return {

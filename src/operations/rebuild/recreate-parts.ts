@@ -1,4 +1,4 @@
-import type { ContainerRow } from '../../docker/container-row';
+import { type ContainerRow, isInFormerNetwork } from '../../docker/container-row';
 import {
   type ContainerSettings,
   createContainer,
@@ -104,7 +104,7 @@ export async function inOwnAddresses(site: Site, networkId: string): Promise<Net
   const addresses = await assignAddresses(engine, owner.name, addressees, away, operation.signal);
   for (const { facts, labels } of reached.filter((row) => !isUp(row))) {
     const address = addresses.get(labels.port);
-    if (facts.ip === address && (facts.networkId ?? networkId) === networkId) continue;
+    if (facts.ip === address && !isInFormerNetwork(facts, { id: networkId, name: owner.name })) continue;
     await operation.proveLock?.();
     await moveToNetwork(engine, facts.id, owner.name, { address, aliases: [labels.node] });
   }
@@ -121,7 +121,8 @@ export async function inOwnAddresses(site: Site, networkId: string): Promise<Net
  */
 export async function inSharedNetwork(site: Site, networkId: string): Promise<Networking> {
   const { engine, rows, holder, operation } = site;
-  const isUsable = holder && (holder.facts.networkId ?? networkId) === networkId && holder.facts.networkName;
+  const isUsable =
+    holder?.facts.networkName && !isInFormerNetwork(holder.facts, { id: networkId, name: site.owner.name });
   const id = isUsable ? holder.facts.id : await replaceHolder(site);
   for (const { facts } of rows.filter(({ joins }) => !isUsable || (joins ?? id) !== id)) {
     await operation.proveLock?.();

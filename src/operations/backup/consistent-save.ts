@@ -4,12 +4,13 @@ import { exec } from '../../docker/exec';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { NEVER } from '../../domain/operation-context';
-import { parseInfo, serverFacts } from '../../domain/parse/info';
+import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
 import { pauseWrites, type WritePause } from '../failover/pause-writes';
 import { NotYet, waitUntil } from '../wait';
+import { keyCounts, sum } from './keyspace';
 
 /** A master that saves a snapshot. */
 export interface SavingMaster {
@@ -89,10 +90,16 @@ function refuseLate(holds: readonly WritePause[]): void {
 }
 
 async function begin({ connection }: SavingMaster): Promise<Begun | ServerError> {
-  const [answer, info] = await connection.batch([['BGSAVE'], ['INFO', 'keyspace']], BEGIN_MS);
+  const [answer, info, size] = await connection.batch(
+    [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
+    BEGIN_MS,
+  );
   if (answer instanceof ServerError) return answer;
   if (info instanceof ServerError) throw info;
-  return { keys: serverFacts(parseInfo(String(info))).keys };
+  const counts = keyCounts(parseInfo(String(info)));
+  // Redis 8.4 may delete the keys of migrated slots gradually. Meanwhile INFO counts them, but DBSIZE and snapshots do not.
+  if (typeof size === 'number') counts.set(0, size);
+  return { keys: sum(counts.values()) };
 }
 
 /** Waits until a server is neither saving nor rewriting. */

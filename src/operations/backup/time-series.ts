@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { formatCount } from '../../domain/format';
 import { keySlotOfBytes } from '../../domain/slots/key-slot';
@@ -16,8 +17,22 @@ export const SERIES_TYPE = 'TSDB-TYPE';
 export const argumentsForDump = ({ name }: Module): string[] =>
   name === MODULE ? ['DEUBG_FORCE_RULE_DUMP', 'enable'] : [];
 
-/** The oldest version that is known to have that option: 1.6.19. */
-const DUMPS_RULES_SINCE = 10_619;
+/**
+ * Whether a temporary server's DUMP includes rules. Old versions of the module lack that option, later ones may drop it,
+ * and all ignore arguments that they do not know.
+ */
+async function dumpsRules(server: Server): Promise<boolean> {
+  const [source, destination] = [randomUUID(), randomUUID()];
+  const [, , without, , withRule] = await runIn(server, 0, [
+    ['TS.CREATE', source],
+    ['TS.CREATE', destination],
+    ['DUMP', source],
+    ['TS.CREATERULE', source, destination, 'AGGREGATION', 'sum', '1000'],
+    ['DUMP', source],
+    ['DEL', source, destination],
+  ]);
+  return !isDeepStrictEqual(without, withRule);
+}
 
 /**
  * Deletes those compaction rules from the temporary servers that cannot be restored.
@@ -29,24 +44,24 @@ export async function dropUnrestorableRules(
   modules: readonly Module[],
   signal: AbortSignal,
 ): Promise<Text[]> {
-  const module = modules.find(({ name }) => name === MODULE);
-  if (!module) return [];
-  const isOld = module.version < DUMPS_RULES_SINCE;
-  if (!isOld && topology.shape !== 'cluster') return [];
+  const [first] = from;
+  if (!first || !modules.some(({ name }) => name === MODULE)) return [];
+  const canCopy = await dumpsRules(first);
+  if (canCopy && topology.shape !== 'cluster') return [];
   let count = 0;
   let example = '';
   for (const server of from) {
     for await (const { db, source, destination } of rulesOf(server, signal)) {
-      if (!isOld && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
+      if (canCopy && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
       await runIn(server, db, [['TS.DELETERULE', source, destination]]);
       count++;
       example = `${source} → ${destination}`;
     }
   }
   if (count === 0) return [];
-  const why = isOld
-    ? text('the module is too old to copy them')
-    : text('a cluster needs both keys in the same slot');
+  const why = canCopy
+    ? text('a cluster needs both keys in the same slot')
+    : text('this version of the module cannot copy them');
   return [
     text(
       'Time-series rules such as {0} cannot be restored ({1} in all): {2}.',

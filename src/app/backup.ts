@@ -6,8 +6,9 @@ import type { TopologySnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { createBackup as create, deleteBackup } from '../operations/backup/create-backup';
+import { appendOnlyBeside, findData, namesOf } from '../operations/backup/data-sources';
 import { exportBackup as exportFiles } from '../operations/backup/export-backup';
-import { checkDataFiles, importData as importFiles, namesOf } from '../operations/backup/import-data';
+import { importData as importFiles } from '../operations/backup/import-data';
 import {
   restoreAnew as makeAnew,
   type Restored,
@@ -16,7 +17,7 @@ import {
 import type { Application } from './application';
 import { runOperation } from './run-operation';
 
-export { checkDataFiles };
+export { appendOnlyBeside, findData };
 
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function createBackup(
@@ -97,8 +98,8 @@ function report({ timeline }: Application, id: string, summary: Text, { remarks 
 }
 
 /**
- * Replaces a topology's data with that of RDB files on this machine.
- * @param paths files, or folders with `*.rdb` files
+ * Replaces a topology's data with that of files on this machine.
+ * @param paths snapshots, append-only files, or folders with them
  * @returns what was imported, in a sentence
  * @throws Failure, Cancelled
  */
@@ -108,12 +109,12 @@ export async function importData(
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<Text> {
-  const files = await checkDataFiles(paths);
+  const data = await findData(paths);
   const doing = text('Importing data into {0}', topology.name);
   const imported = await runOperation(app, topology, { doing }, operation, (own) =>
-    importFiles(app.monitor, files, topology.id, own),
+    importFiles(app.monitor, data, topology.id, own),
   );
-  const [names, keys] = [namesOf(files), formatCount(imported.keys)];
+  const [names, keys] = [namesOf(data.sources), formatCount(imported.keys)];
   const what =
     imported.expired === 0
       ? text('Imported {0}: {1} keys', names, keys)

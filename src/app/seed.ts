@@ -7,9 +7,9 @@ import type { LoadData } from '../operations/create/create-topology';
 import type { Application } from './application';
 import { queryTopology } from './topologies';
 
-/** The RDB files that a new topology starts with. */
+/** The files that a new topology starts with. */
 export interface Seed {
-  /** Absolute paths of files, or of folders with `*.rdb` files. */
+  /** Absolute paths of snapshots, append-only files, or folders with them. */
   readonly paths: readonly string[];
   /** Is told how many keys were imported, and how many had expired. */
   readonly onLoaded?: (summary: Text) => void;
@@ -33,12 +33,12 @@ export function seedOf(fields: object, file?: string): Seed | undefined {
 /**
  * Checks the files of a seed, before anything is created.
  * @returns what imports them into the new topology
- * @throws Failure if one is missing or is no RDB file
+ * @throws Failure if one is missing or holds no data
  */
 export async function prepareSeed(app: Application, seed: Seed | undefined): Promise<LoadData | undefined> {
   if (!seed) return undefined;
-  const { checkDataFiles, importData } = await import('./backup');
-  await checkDataFiles(seed.paths);
+  const { findData, importData } = await import('./backup');
+  await findData(seed.paths);
   return async (id, operation) => {
     await app.monitor.relist();
     const topology = await queryTopology(app, id);

@@ -82,7 +82,7 @@ export const withSpecOptions = (command: Command): Command =>
     .option('--tls', 'accept TLS connections only')
     .option(
       '--seed <path>',
-      'an RDB file, or a folder of them, whose data a new topology starts with; repeatable',
+      'an RDB or append-only file, or a folder with them, whose data a new topology starts with; repeatable',
       repeated,
     )
     .option('--set <field=value>', 'any other field of a topology file; repeatable', field);

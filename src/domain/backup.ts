@@ -39,6 +39,8 @@ export interface BackupShard {
   readonly keys: number;
   /** Size of the file. */
   readonly bytes: number;
+  /** The master's maxmemory in bytes; 0: none. Not recorded before version 1.3.0. */
+  readonly limit?: number;
 }
 
 /**
@@ -61,10 +63,16 @@ export interface Backup {
 }
 
 /** Snapshot files in a volume: those of a backup, or imported ones. */
-export type Snapshots = Pick<Backup, 'id' | 'name' | 'topology' | 'shards'>;
+export interface Snapshots extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
+  /** Set for imported files: whether the user named each of them, or they were found in a folder. */
+  readonly imported?: 'named' | 'found';
+}
 
 /** The snapshot file that a server loads by default. */
 export const DUMP_FILE = 'dump.rdb';
+
+/** What an imported append-only file is called in its shard's folder, with all its parts joined. */
+export const APPEND_ONLY_FILE = 'appendonly.aof';
 
 /** Hidden files do not count: macOS puts a `._dump.rdb` beside a file on some drives. */
 export const isRdbName = (name: string): boolean => /^[^.].*\.rdb$/i.test(name);

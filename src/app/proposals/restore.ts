@@ -6,10 +6,11 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { connectedPrograms } from '../../monitor/connected-programs';
+import type { FoundData } from '../../operations/backup/data-sources';
 import { checkImport } from '../../operations/backup/import-data';
 import { checkRestore } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
-import { checkDataFiles, importData, restoreAnew, restoreBackup } from '../backup';
+import { findData, importData, restoreAnew, restoreBackup } from '../backup';
 import type { Proposal, Question } from './proposal';
 import { proposeCreation } from './topology';
 
@@ -46,23 +47,27 @@ export async function proposeRestore(
   };
 }
 
-/** Plans to replace a topology's data with that of RDB files, or of folders of them. @throws Failure */
+/** Plans to replace a topology's data with that of files or folders. @throws Failure */
 export async function proposeImport(
   app: Application,
   topology: TopologySnapshot,
   paths: readonly string[],
 ): Promise<Proposal<Text>> {
-  const files = await checkDataFiles(paths);
+  const data = await findData(paths);
   return {
     ...(await replacementQuestion(
       app,
       topology,
-      text('It is replaced by the data in {0}.', paths.join(', ')),
+      withRemarks(text('It is replaced by the data in {0}.', paths.join(', ')), data),
     )),
-    check: (operation) => checkImport(app.monitor, files, topology.id, operation),
+    check: (operation) => checkImport(app.monitor, data, topology.id, operation),
     run: (operation) => importData(app, paths, topology, operation),
   };
 }
+
+/** Adds to a sentence about files what was left out of them. */
+export const withRemarks = (sentence: Text, { remarks }: FoundData): Text =>
+  joinTexts([sentence, ...remarks], ' ') ?? sentence;
 
 /** Plans a new topology like the one that a backup was taken from, with its data. @throws Failure */
 export function proposeRestoreAsNew(app: Application, name: string, backup: Backup): Proposal<Text> {

@@ -63,9 +63,9 @@ export function addCommands(program: Command): void {
   changingCommand(
     program,
     'import shop dump.rdb --yes',
-    'replace the data of a topology with that of RDB files',
+    'replace the data of a topology with that of RDB or append-only files',
   )
-    .argument('<path...>', 'RDB files, or folders of them')
+    .argument('<path...>', 'RDB or append-only files, also as .gz, or folders with them')
     .option(...YES)
     .option(...ACCEPT_LOSS)
     .action((name: string, paths: string[], _, command: Command) =>

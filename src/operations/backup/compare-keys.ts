@@ -95,7 +95,7 @@ async function mismatches(master: Server, batch: KeyBatch): Promise<Buffer[]> {
 type Verdict = 'same' | 'missing' | 'different' | 'unchecked';
 
 /** Sends the master's copies to the temporary server, which compares them with its own. */
-async function compareValues(
+export async function compareValues(
   source: Server,
   master: Server,
   db: number,

@@ -35,7 +35,7 @@ import {
   tidy,
   written,
 } from './consistent-save';
-import { type DataMasters, dataMasters } from './data-masters';
+import { type DataMasters, dataMasters, imageOf } from './data-masters';
 import { readBack } from './read-back';
 
 /**
@@ -149,7 +149,7 @@ async function copyDumpFiles(
       operation.signal,
     );
     const shards: BackupShard[] = [];
-    const image = masters[0]?.container.image ?? '';
+    const image = await imageOf(engine, masters, 'newest');
     await withVolume(
       engine,
       { image, volume, newShards: masters.length },
@@ -167,7 +167,8 @@ async function copyDumpFiles(
           // A server's own name for the file may have characters that a backup's record does not allow.
           if (file.file !== DUMP_FILE)
             await exec(engine, helperId, ['mv', shardPath(file, i), shardPath({ file: DUMP_FILE }, i)]);
-          shards.push({ node: master.name, file: DUMP_FILE, keys: begun[i]?.keys ?? 0, bytes });
+          const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
+          shards.push({ node: master.name, file: DUMP_FILE, keys: begun[i]?.keys ?? 0, bytes, limit });
         }
         await readBack(
           engine,

@@ -1,9 +1,12 @@
+import type { Engine } from '../../docker/engine';
 import { Failure } from '../../domain/failure';
-import { openSlots } from '../../domain/slots/slot-owners';
+import { describeMissing } from '../../domain/findings/missing-parts';
+import { openSlots, slotOwners } from '../../domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots, topologyStructure } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { runningImage } from '../running-image';
 
 /** A topology and the masters that hold its data, as they have just reported. */
 export interface DataMasters {
@@ -25,6 +28,12 @@ export async function dataMasters(monitor: EngineMonitor, topologyId: string): P
   if (shards.length === 0 || headless) {
     const [lost] = headless?.replicas ?? [];
     throw new Failure(text('{0} has no responding master', lost?.name ?? topology.name), {
+      next: text('Backups need responding masters. Start or repair it first.'),
+      remedies: ['openDashboard'],
+    });
+  }
+  if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0) {
+    throw new Failure(describeMissing(topology.name, topology.missing), {
       next: text('Backups need responding masters. Start or repair it first.'),
       remedies: ['openDashboard'],
     });
@@ -58,4 +67,26 @@ async function answering(monitor: EngineMonitor, topologyId: string): Promise<To
     const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
     if (allAnswer || attempt === ATTEMPTS) return topology;
   }
+}
+
+const releaseOf = ({ answer }: NodeSnapshot): string =>
+  answer.kind === 'data' ? `${answer.server.version.split('.', 2).join('.')} ${answer.server.product}` : '';
+
+/** Whether masters run different releases, as after an interrupted upgrade. */
+export const areMixed = (masters: readonly NodeSnapshot[]): boolean =>
+  new Set(masters.map(releaseOf)).size > 1;
+
+/**
+ * The image that one of the masters runs. The newest reads what all of them write; all read what the oldest writes.
+ * @throws Failure
+ */
+export function imageOf(
+  engine: Engine,
+  masters: readonly NodeSnapshot[],
+  which: 'oldest' | 'newest',
+): Promise<string> {
+  const sorted = masters.toSorted((a, b) =>
+    releaseOf(a).localeCompare(releaseOf(b), 'en', { numeric: true }),
+  );
+  return runningImage(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container.id ?? '');
 }

@@ -3,6 +3,7 @@ import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files';
 import { holdContainer } from '../../docker/helper-container';
 import {
+  APPEND_ONLY_FILE,
   type BackupShard,
   backupVolume,
   DUMP_FILE,
@@ -16,7 +17,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { configWord, shellWord } from '../../domain/quoting';
 import { memoryOf } from '../../domain/room';
 import { randomPassword } from '../../domain/secrets';
-import { text } from '../../domain/text';
+import { type Text, text } from '../../domain/text';
 import { serverTarget } from '../../monitor/server-target';
 import { NodeConnection } from '../../redis/connection';
 import { serverVersionOf } from '../create/inspect-image';
@@ -24,6 +25,7 @@ import { NotYet, waitUntil } from '../wait';
 import { demandVolume } from './backup-volume';
 import { deleteKeys, keyCounts, runIn, type Server } from './keyspace';
 import type { Module } from './modules';
+import { REPLAY_LINES, replayFailure, replayLosses } from './replay';
 import { argumentsForDump } from './time-series';
 
 const CONFIG = 'saved-data.conf';
@@ -55,6 +57,8 @@ export interface LoadedServer extends Server {
   readonly keys: ReadonlyMap<number, number>;
   /** The number of keys that had expired. Servers before 7.0 do not report it. */
   readonly expired: number;
+  /** What it could not replay of an append-only file, in whole sentences. */
+  readonly losses: readonly Text[];
   /** The memory that the data takes. */
   readonly bytes: number;
   /** A snapshot of everything but the keys. A second server makes it, so this one keeps them. */
@@ -83,10 +87,19 @@ async function loadShard(
   const password = randomPassword(randomInt);
   // Several servers run at once, and an engine may have a single network for all containers.
   const port = randomInt(10_000, 32_000);
-  const conf = { path: CONFIG, content: configuration(port, password, modules), mode: 0o600, uid: 0, gid: 0 };
+  const isLog = shard.file === APPEND_ONLY_FILE;
+  const conf = {
+    path: CONFIG,
+    content: configuration(port, password, modules, isLog),
+    mode: 0o600,
+    uid: 0,
+    gid: 0,
+  };
   const file = shellWord(shardPath(shard, index));
+  // A server writes to its append-only file.
+  const provide = isLog ? `cp ${file} ${WORK_DIR}` : `ln -s ${file} ${WORK_DIR}/${DUMP_FILE}`;
   // Without its file, a server would start empty.
-  const link = `ls ${file} && mkdir ${WORK_DIR} && ln -s ${file} ${WORK_DIR}/${DUMP_FILE} || exit`;
+  const link = `ls ${file} && mkdir ${WORK_DIR} && ${provide} || exit`;
   const helper = await holdContainer(
     engine,
     {
@@ -110,7 +123,10 @@ async function loadShard(
     const info = await waitUntil(
       text('Loading the backup of {0}', shard.node),
       async () => {
-        if (helper.hasEnded()) throw loadFailure(shard.node, image, helper.words());
+        if (helper.hasEnded())
+          throw (
+            replayFailure(shard.node, image, helper.words()) ?? loadFailure(shard.node, image, helper.words())
+          );
         if (!READY.test(helper.words())) return new NotYet(`${shard.node}: still loading`);
         try {
           return parseInfo(String(await connection.run(['INFO'])));
@@ -125,7 +141,8 @@ async function loadShard(
       connection,
       containerId: helper.id,
       keys: keyCounts(info),
-      expired: Number(info.get('rdb_last_load_keys_expired') ?? 0),
+      expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
+      losses: isLog ? replayLosses(shard.node, image, helper.words()) : [],
       bytes: memoryOf(info).data,
       snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
       end,
@@ -137,13 +154,13 @@ async function loadShard(
   }
 }
 
-function configuration(port: number, password: string, modules: readonly Module[]): string {
+function configuration(port: number, password: string, modules: readonly Module[], isLog: boolean): string {
   return [
     `port ${port}`,
     `requirepass ${password}`,
     `dir ${WORK_DIR}`,
     `databases ${DATABASES}`,
-    'appendonly no',
+    ...(isLog ? REPLAY_LINES : ['appendonly no']),
     'save ""',
     ...modules
       .filter(({ load }) => load.length > 0)

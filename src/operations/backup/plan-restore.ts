@@ -1,3 +1,4 @@
+import type { BackupShard } from '../../domain/backup';
 import { Failure } from '../../domain/failure';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -20,6 +21,8 @@ export interface RestorePlan {
   readonly moduleData: ModuleDataPlan;
   /** What cannot be carried over, in whole sentences. */
   readonly losses: readonly Text[];
+  /** The lowest maxmemory under which the data was saved; 0: none. Undefined if unknown. */
+  readonly savedLimit: number | undefined;
 }
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
@@ -28,6 +31,7 @@ export async function planRestore(
   from: readonly LoadedServer[],
   to: RestoreTarget,
   modules: readonly Module[],
+  shards: readonly BackupShard[],
   signal: AbortSignal,
 ): Promise<RestorePlan> {
   await refuseDatabases(from, to);
@@ -41,7 +45,10 @@ export async function planRestore(
     keys: sum(from.map(({ keys }) => sum(keys.values()))),
     libraries: functions.libraries,
     moduleData: moduleData.plan,
-    losses: [...functions.losses, ...moduleData.losses, ...rules],
+    savedLimit: shards.some(({ limit }) => limit === undefined)
+      ? undefined
+      : Math.min(...shards.map(({ limit = 0 }) => limit)),
+    losses: [...from.flatMap(({ losses }) => losses), ...functions.losses, ...moduleData.losses, ...rules],
   };
 }
 

@@ -2,24 +2,27 @@ import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import { refuseLoss } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
-import { evictionReport, type Memory } from '../../domain/room';
+import { evictedBetween, evictionReport, fullReport, type Memory } from '../../domain/room';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { memoryAfterEviction, readMemory } from '../read-memory';
 import { settleAll } from '../wait';
 import { compareKeys, type Differences } from './compare-keys';
 import { dataMasters } from './data-masters';
-import { infoOf, listOf, runIn, sum } from './keyspace';
+import { infoOf, keyCounts, listOf, runIn, sum } from './keyspace';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './plan-restore';
 import { progressCounter } from './progress';
 import { restoreFunctions } from './restore-functions';
 import { restoreKeys } from './restore-keys';
+import { isSameCache } from './restore-room';
 import type { Master, RestoreTarget } from './restore-target';
 
 export interface Replaced {
-  /** The number of keys that have arrived. */
+  /** The number of keys that have arrived, as counted on the masters. */
   readonly keys: number;
+  /** The number of keys that expired while they were copied. */
+  readonly expired: number;
   /** Whether everything in the backup was found in the target. */
   readonly isComplete: boolean;
   /** What was lost, differs or could not be checked, in whole sentences. */
@@ -69,15 +72,15 @@ export async function replaceData(
   const differences = await compareKeys(from, to, compared, operation.signal);
   const { missing, different, extra, unchecked } = differences;
   await refuseOtherMasters(monitor, to);
-  const shortage = await memoryLosses(emptied, rejected);
+  const { shortage, evictions, evicted } = await memoryLosses(plan, emptied, rejected);
   refuseLoss(operation, shortage, text('Raise the memory limit.'));
   await refuseDifferences(
     baselines,
-    shortage.length > 0 ? { ...differences, missing: 0 } : differences,
+    { ...differences, missing: shortage.length > 0 ? 0 : Math.max(0, missing - evicted) },
     total,
   );
 
-  const remarks = [...plan.losses, ...shortage, ...lagging];
+  const remarks = [...plan.losses, ...shortage, ...evictions, ...lagging];
   if (different + extra > 0)
     remarks.push(
       text(
@@ -92,7 +95,11 @@ export async function replaceData(
   if (moduleData.kind === 'keep')
     remarks.push(text('Search indexes and other module data outside of keys were left as they were.'));
   const isComplete = plan.losses.length + shortage.length + different === 0;
-  return { keys: plan.keys - missing, isComplete, remarks };
+  const counts = await Promise.all(
+    to.masters.map(async (master) => sum(keyCounts(await infoOf(master, 'keyspace')).values())),
+  );
+  const keys = Math.min(plan.keys - missing, sum(counts) - extra);
+  return { keys, expired: Math.max(0, plan.keys - Math.max(missing, evicted) - keys), isComplete, remarks };
 }
 
 /** How long replicas may take to receive the last writes, in ms. */
@@ -126,20 +133,35 @@ async function refuseOtherMasters(
     });
 }
 
+/** What copying and checking take on a master besides the data: buffers, scripts and statistics. In bytes. */
+const WORKING_BYTES = 2 ** 20;
+
+/** The same keys take a little more or less when they are written in another order. */
+const LAYOUT_SHARE = 0.05;
+
+/** @returns `evictions`: those that are normal for a full cache; `evicted`: the number of all evicted keys */
 async function memoryLosses(
+  plan: RestorePlan,
   emptied: readonly { master: Master; before: Memory }[],
   rejected: number,
-): Promise<Text[]> {
-  const losses =
+): Promise<{ shortage: Text[]; evictions: Text[]; evicted: number }> {
+  const shortage =
     rejected > 0 ? [text('{0} keys were rejected for lack of memory.', formatCount(rejected))] : [];
+  const evictions: Text[] = [];
+  const bytesPerKey = sum(plan.from.map(({ bytes }) => bytes)) / Math.max(1, plan.keys);
+  let evicted = 0;
   for (const { master, before } of emptied) {
     const after = await memoryAfterEviction(master.connection);
-    const evicted = evictionReport(master.name, before, after);
-    if (evicted) losses.push(evicted);
+    const [count, report] = [evictedBetween(before, after), evictionReport(master.name, before, after)];
+    evicted += count;
+    const isFew = (count - 1) * bytesPerKey <= WORKING_BYTES + LAYOUT_SHARE * after.limit;
+    if (isFew && isSameCache(plan, before) && !fullReport(master.name, after))
+      evictions.push(...(report ? [report] : []));
+    else if (report) shortage.push(report);
     else if (after.limit > 0 && after.used > after.limit)
-      losses.push(text('The data fills {0} beyond its maxmemory.', master.name));
+      shortage.push(text('The data fills {0} beyond its maxmemory.', master.name));
   }
-  return losses;
+  return { shortage, evictions, evicted };
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */
@@ -159,7 +181,7 @@ async function refuseDifferences(
     why: example,
     next: othersWrote
       ? text('Stop the programs that write to it, then try again.')
-      : text('Check that no server has restarted, and that no key is in more than one of the files.'),
+      : text('Check that no server has restarted.'),
     remedies: ['retry', 'showLog'],
   });
 }

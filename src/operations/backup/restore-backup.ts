@@ -14,11 +14,12 @@ import { explained } from '../node-handle';
 import { removeByLabel } from '../remove-topology';
 import { stopTrafficForRestore } from '../traffic/restore-exclusion';
 import { createBackup, discardBackup } from './create-backup';
-import { dataMasters } from './data-masters';
+import { areMixed, dataMasters, imageOf } from './data-masters';
 import { infoOf, keyCounts, type Server, sum } from './keyspace';
 import { withLoaded } from './loaded-server';
 import { indexesOf } from './module-data';
 import { loadedModules } from './modules';
+import { type Overlap, removeOverlap } from './overlap';
 import { planRestore, type RestorePlan } from './plan-restore';
 import { type Replaced, replaceData } from './replace-data';
 import { librariesOf } from './restore-functions';
@@ -46,12 +47,17 @@ export function restoreBackup(
   topologyId: string,
   operation: OperationContext,
 ): Promise<Restored> {
-  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan) => {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes) => {
     await stopTrafficForRestore(plan.to, operation);
-    const { keys, remarks } = await replaceSafely(monitor, backup.name, plan, operation);
+    const replaced = await replaceSafely(monitor, backup.name, plan, operation);
+    const remarks = [...notes, ...replaced.remarks];
     // Imported files come without a number of keys.
-    const expired = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
-    return { keys, expired, ...(remarks.length > 0 && { remarks }) };
+    const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
+    return {
+      keys: replaced.keys,
+      expired: before + replaced.expired,
+      ...(remarks.length > 0 && { remarks }),
+    };
   });
 }
 
@@ -70,16 +76,31 @@ async function withCheckedPlan<T>(
   backup: Snapshots,
   topologyId: string,
   operation: OperationContext,
-  act: (plan: RestorePlan) => Promise<T>,
+  act: (plan: RestorePlan, notes: readonly Text[]) => Promise<T>,
 ): Promise<T> {
   const to = openTarget(monitor, await dataMasters(monitor, topologyId));
   try {
     operation.step(text('Loading {0}', backup.name));
-    return await withPlan(monitor, backup, to, operation.signal, async (plan) => {
+    return await withPlan(monitor, backup, to, operation.signal, async (plan, overlaps) => {
+      // Files that the user named may be meant to add up. A folder more likely holds older copies, with deleted keys.
+      const isDoubtful = ({ differs, isComplete }: Overlap) =>
+        differs || (backup.imported === 'found' && !isComplete);
+      const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
       const tooFull = await roomProblems(await monitor.connect(), plan, operation.signal);
-      const next = tooFull.length > 0 ? text('Raise the memory limit.') : text('Nothing was changed.');
-      refuseLoss(operation, [...plan.losses, ...tooFull], next);
-      return act(plan);
+      const otherwise =
+        doubts.length > 0
+          ? text('Nothing was changed. Choose only the file that you want.')
+          : text('Nothing was changed.');
+      const losses = [...doubts, ...plan.losses];
+      refuseLoss(
+        operation,
+        [...losses, ...tooFull],
+        tooFull.length > 0 ? text('Raise the memory limit.') : otherwise,
+      );
+      return act(
+        { ...plan, losses },
+        overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what),
+      );
     });
   } catch (error) {
     throw explained(text('{0} was not restored', backup.name), error);
@@ -96,15 +117,23 @@ async function withPlan<T>(
   backup: Snapshots | undefined,
   to: RestoreTarget,
   signal: AbortSignal,
-  act: (plan: RestorePlan) => Promise<T>,
+  act: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
 ): Promise<T> {
   const [first] = to.masters;
   const modules = await loadedModules(first);
-  if (!backup) return act(await planRestore(monitor, [], to, modules, signal));
-  const software = { image: first.node.container.image, modules };
-  return withLoaded(await monitor.connect(), software, backup, signal, async (from) =>
-    act(await planRestore(monitor, from, to, modules, signal)),
+  if (!backup) return act(await planRestore(monitor, [], to, modules, [], signal), []);
+  const engine = await monitor.connect();
+  const image = await imageOf(
+    engine,
+    to.masters.map(({ node }) => node),
+    'oldest',
   );
+  return withLoaded(engine, { image, modules }, backup, signal, async (loaded) => {
+    const { from, overlaps } = backup.imported
+      ? await removeOverlap(loaded, signal)
+      : { from: loaded, overlaps: [] };
+    return act(await planRestore(monitor, from, to, modules, backup.shards, signal), overlaps);
+  });
 }
 
 /**
@@ -161,6 +190,15 @@ async function replaceSafely(
   const isNeeded =
     plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
   const before = isNeeded ? await createBackup(monitor, topology.id, name, operation) : undefined;
+  // What the newer masters have saved may be unreadable for the others, and then could not be put back.
+  if (before && areMixed(masters.map(({ node }) => node))) {
+    await withPlan(monitor, before, plan.to, operation.signal, async () => {}).catch(
+      async (error: unknown) => {
+        await discardBackup(monitor, engine, before);
+        throw error;
+      },
+    );
+  }
   const record = await beginRestore(engine, topology, { source, backup: before?.name, at: monitor.now() });
   const replaced = await replaceData(monitor, plan, operation).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.

@@ -1,6 +1,6 @@
 import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
-import { containerRoomProblem, roomProblem } from '../../domain/room';
+import { containerRoomProblem, type Memory, roomProblem } from '../../domain/room';
 import type { Text } from '../../domain/text';
 import { masterOf } from '../../domain/topology';
 import { readMemory } from '../read-memory';
@@ -10,14 +10,11 @@ import type { RestorePlan } from './plan-restore';
 import type { Master, RestoreTarget } from './restore-target';
 
 /** A sentence for each shard that has too little memory for its share of the data. @throws Failure, Cancelled */
-export async function roomProblems(
-  engine: Engine,
-  { from, to }: RestorePlan,
-  signal: AbortSignal,
-): Promise<Text[]> {
+export async function roomProblems(engine: Engine, plan: RestorePlan, signal: AbortSignal): Promise<Text[]> {
+  const { from, to } = plan;
   const total = sum(from.map(({ bytes }) => bytes));
   const shards = await Promise.all(
-    to.masters.map(async (master) => ({ master, check: await roomCheck(engine, to, master) })),
+    to.masters.map(async (master) => ({ master, check: await roomCheck(engine, plan, master) })),
   );
   const withAllData = shards.flatMap(({ check }) => check(total) ?? []);
   if (withAllData.length === 0 || shards.length === 1) return withAllData;
@@ -26,12 +23,22 @@ export async function roomProblems(
   return shards.flatMap(({ master, check }) => check(scale * (usage.get(master) ?? 0)) ?? []);
 }
 
+/**
+ * Whether a master evicts keys, and has at least the limit under which the data was saved. A full cache has no room to
+ * spare, and drops a few keys for any client's buffers: that is its normal state, not a loss. Where the limit was not
+ * recorded, a master counts that is evicting already.
+ */
+export const isSameCache = ({ savedLimit }: RestorePlan, { policy, limit, evictedKeys }: Memory): boolean =>
+  policy !== 'noeviction' &&
+  (savedLimit === undefined ? evictedKeys > 0 : savedLimit > 0 && limit >= savedLimit);
+
 /** Replicas ignore maxmemory, but not the limits of their containers. */
 async function roomCheck(
   engine: Engine,
-  { topology }: RestoreTarget,
+  plan: RestorePlan,
   master: Master,
 ): Promise<(bytes: number) => Text | undefined> {
+  const { topology } = plan.to;
   const memory = await readMemory(master.connection);
   const flushed = { ...memory, used: Math.max(0, memory.used - memory.data) };
   const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
@@ -42,7 +49,9 @@ async function roomCheck(
     })),
   );
   return (bytes) =>
-    roomProblem(master.name, flushed, bytes) ??
+    (bytes <= memory.limit && isSameCache(plan, memory)
+      ? undefined
+      : roomProblem(master.name, flushed, bytes)) ??
     containers.flatMap(({ name, limit }) => containerRoomProblem(name, flushed, bytes, limit) ?? [])[0];
 }
 

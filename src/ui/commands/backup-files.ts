@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { Uri, window } from 'vscode';
-import { checkDataFiles, exportBackup, importData } from '../../app/backup';
+import { appendOnlyBeside, exportBackup, findData, importData } from '../../app/backup';
+import { withRemarks } from '../../app/proposals/restore';
 import { exportFolderName } from '../../domain/backup';
 import { Cancelled, Failure } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
@@ -14,7 +15,7 @@ import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
 
-/** Replaces a topology's data with that of RDB files. */
+/** Replaces a topology's data with that of snapshots or append-only files. */
 export const importDataCommand: Command = async (from, args) => {
   const which = text('Select a topology to import data into');
   const { context, topology } = await pickTopology(from, args, which, 'verifiable');
@@ -22,13 +23,18 @@ export const importDataCommand: Command = async (from, args) => {
     title: t('Import RDB files into {0}', topology.name),
     openLabel: t('Import'),
     canSelectMany: true,
-    filters: { [t('RDB files')]: ['rdb'], [t('All files')]: ['*'] },
+    filters: { [t('Data files')]: ['rdb', 'aof', 'manifest', 'gz'], [t('All files')]: ['*'] },
     defaultUri: firstFolder(),
   });
   if (!chosen?.length) throw new Cancelled();
-  const paths = await withOtherShards(chosen.map(pathOf));
-  const files = (await checkDataFiles(paths)).map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`);
-  await confirmReplacement(context, topology, text('It is replaced by the data in {0}.', files.join(', ')));
+  const paths = await orDataFolder(await withOtherShards(chosen.map(pathOf)));
+  const data = await findData(paths);
+  const files = data.sources.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`).join(', ');
+  await confirmReplacement(
+    context,
+    topology,
+    withRemarks(text('It is replaced by the data in {0}.', files), data),
+  );
   const what = await whileReplacing(context, t('Importing data into {0}', topology.name), (operation) =>
     importData(context, paths, topology, operation),
   );
@@ -48,6 +54,19 @@ async function withOtherShards(paths: readonly string[]): Promise<readonly strin
       placeHolder: t('This file is one shard of a cluster. What do you want to import?'),
     })
   ).paths;
+}
+
+/** On Windows and Linux, a dialog for files cannot select a folder. */
+async function orDataFolder(paths: readonly string[]): Promise<readonly string[]> {
+  const [path, ...others] = paths;
+  const log = path && others.length === 0 && (await appendOnlyBeside(path));
+  if (!log) return paths;
+  const items = [
+    { label: t('What a server would load from this folder'), paths: [dirname(path)] },
+    { label: t('Only {0}', basename(path)), paths },
+  ];
+  const placeHolder = t('The folder also has {0}, which may be newer. What do you want to import?', log);
+  return (await quickPick(items, { placeHolder })).paths;
 }
 
 /** Writes a backup into a new folder, as RDB files. */

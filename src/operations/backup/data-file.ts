@@ -1,0 +1,110 @@
+import { createReadStream } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
+import { text } from '../../domain/text';
+
+/**
+ * What a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot` too, so only its end
+ * tells them apart.
+ */
+export type Content = 'snapshot' | 'commands' | 'manifest' | 'archive' | 'empty' | 'other';
+
+/** A file on this machine. */
+export interface DataFile {
+  readonly path: string;
+  /** Its size on disk. */
+  readonly bytes: number;
+  readonly isCompressed: boolean;
+  readonly content: Content;
+}
+
+/** Enough for the header of a tar archive. */
+const BEGINNING_BYTES = 512;
+
+const CONTENTS: readonly (readonly [RegExp, Content])[] = [
+  [/^$/, 'empty'],
+  [/^(REDIS|VALKEY)\d/, 'snapshot'],
+  [/^(#TS:\d+\r\n)?\*\d+\r\n\$/, 'commands'],
+  [/^(#.*\n)*file .+ seq \d+ type [bhi]\b/, 'manifest'],
+  [/^PK\p{Cc}{2}|^.{257}ustar/su, 'archive'],
+];
+
+/** @throws the errors of the file system, and of a damaged compression */
+export async function inspectFile(path: string): Promise<DataFile> {
+  const stats = await stat(path);
+  const plain: DataFile = { path, bytes: stats.size, isCompressed: false, content: 'other' };
+  if (!stats.isFile()) return plain;
+  const raw = await readText(plain, BEGINNING_BYTES);
+  const file = { ...plain, isCompressed: raw.startsWith('\x1f\x8b') };
+  const beginning = file.isCompressed ? await readText(file, BEGINNING_BYTES) : raw;
+  return { ...file, content: CONTENTS.find(([pattern]) => pattern.test(beginning))?.[1] ?? 'other' };
+}
+
+/** A file's uncompressed content. What is appended after it was inspected is left out. */
+export async function* chunksOf({ path, bytes, isCompressed }: DataFile): AsyncGenerator<Buffer> {
+  if (bytes === 0) return;
+  const file = createReadStream(path, { end: bytes - 1 });
+  // An error ends both streams, and is thrown by the last.
+  yield* isCompressed ? pipeline(file, createGunzip(), () => {}) : file;
+  if (file.bytesRead < bytes) throw new Error('the file changed while it was being read');
+}
+
+/** The beginning of a file, with one character for each byte. */
+export async function readText(file: DataFile, most: number): Promise<string> {
+  let read = '';
+  for await (const chunk of chunksOf(file)) {
+    read += chunk.toString('latin1', 0, most - read.length);
+    if (read.length >= most) break;
+  }
+  return read;
+}
+
+/** A snapshot's end mark and checksum, and the mark that follows them in the output of `redis-cli --rdb -`. */
+const SNAPSHOT_END = /\xff.{8}([0-9a-f]{40})?$/s;
+
+const END_BYTES = 49;
+
+/**
+ * A file's uncompressed size, and whether it is a snapshot with nothing after it.
+ * @throws Failure if its compression is damaged; Cancelled
+ */
+export async function measure(
+  file: DataFile,
+  signal: AbortSignal,
+): Promise<{ bytes: number; isSnapshot: boolean }> {
+  const { bytes, end } = await (file.isCompressed ? unpack(file, signal) : readEnd(file));
+  const last = end.toString('latin1');
+  // A checksum may end like a command. Such a snapshot is also a valid append-only file.
+  return {
+    bytes,
+    isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(last) && !last.endsWith('\r\n'),
+  };
+}
+
+async function readEnd({ path, bytes }: DataFile): Promise<{ bytes: number; end: Buffer }> {
+  const end = Buffer.alloc(Math.min(bytes, END_BYTES));
+  const handle = await open(path);
+  await handle.read(end, 0, end.length, bytes - end.length).finally(() => handle.close());
+  return { bytes, end };
+}
+
+async function unpack(file: DataFile, signal: AbortSignal): Promise<{ bytes: number; end: Buffer }> {
+  let [bytes, end] = [0, Buffer.alloc(0)];
+  try {
+    for await (const chunk of chunksOf(file)) {
+      throwIfCancelled(signal);
+      bytes += chunk.length;
+      end = Buffer.concat([end, chunk.subarray(-END_BYTES)]).subarray(-END_BYTES);
+    }
+  } catch (error) {
+    throwIfCancelled(signal);
+    throw new Failure(text('{0} could not be read', file.path), {
+      why: errorMessage(error),
+      next: text('The file is truncated or damaged.'),
+      cause: error,
+    });
+  }
+  return { bytes, end };
+}

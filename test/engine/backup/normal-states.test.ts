@@ -1,0 +1,64 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { exec } from '../../../src/docker/exec';
+import { type Backup, totalKeys } from '../../../src/domain/backup';
+import { LossRefused } from '../../../src/domain/loss';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import { ownSlots } from '../../../src/domain/topology';
+import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
+import { restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { AppBed } from '../create/app-bed';
+import { node, work } from '../create/bed';
+import { savedVolumes } from './remains';
+
+const bed = new AppBed();
+
+async function backUp({ id, name }: TopologySnapshot): Promise<Backup> {
+  const backup = await createBackup(bed.monitor, id, name, work());
+  onTestFinished(async () => deleteBackup(await bed.engine(), backup.id));
+  return backup;
+}
+
+test.each(['allkeys-lru', 'volatile-lru'])(
+  'a full cache (%s) is restored, but not into less memory',
+  async (policy) => {
+    const settings = { replicas: 1, maxmemoryMb: 16, extraConfig: [`maxmemory-policy ${policy}`] };
+    const t = await bed.create(await bed.spec('replication', 'redis:8.0', settings));
+    const master = bed.master(t.id);
+    const connection = await bed.monitor.connectionTo(master.id);
+    for (let i = 0; i < 30_000; i += 20)
+      await connection.batch(
+        Array.from({ length: 20 }, (_, n) => ['SET', `k${i + n}`, 'x'.repeat(1000), 'EX', '9000']),
+      );
+    const backup = await backUp(t);
+    expect(totalKeys(backup)).toBeLessThan(20_000);
+
+    const restored = await restoreBackup(bed.monitor, backup, t.id, work());
+
+    expect(restored.expired).toBe(0);
+    expect(restored.keys).toBeGreaterThan(0.9 * totalKeys(backup));
+    if (restored.keys < totalKeys(backup)) expect(JSON.stringify(restored.remarks)).toContain('evicted');
+    expect(await savedVolumes(await bed.engine(), t.name)).toHaveLength(2);
+
+    await bed.run(master, 'CONFIG', 'SET', 'maxmemory', '15mb');
+    await expect(restoreBackup(bed.monitor, backup, t.id, work())).rejects.toThrow(LossRefused);
+  },
+);
+
+test('a cluster is backed up while a master still holds the keys of slots that it has given away', async () => {
+  const t = await bed.create(await bed.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
+  const [source, target] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
+  // The keys with this tag are in slot 3300.
+  await bed.run(source, 'EVAL', "for i = 1, 500 do redis.call('SET', KEYS[1] .. i, i) end", '1', '{b}');
+  const keepKeys = ['redis-cli', '-p', String(source.port), 'DEBUG', 'ASM-TRIM-METHOD', 'active', '-1'];
+  expect((await exec(await bed.engine(), source.container.id, keepKeys)).stdout).toContain('OK');
+  await bed.run(target, 'CLUSTER', 'MIGRATION', 'IMPORT', '3300', '3300');
+  await bed.see(
+    t.id,
+    'the slot has moved',
+    30_000,
+    ({ nodes }) => nodes.filter((n) => ownSlots(n).length === 2).length === 2,
+  );
+  expect(await bed.run(source, 'INFO', 'keyspace')).toContain('keys=500');
+
+  expect(totalKeys(await backUp(t))).toBe(500);
+});

@@ -6,6 +6,7 @@ import type { Memento } from 'vscode';
 import { applicationOn } from '../../../src/app/application';
 import { deleteBackups, restoreBackup } from '../../../src/app/backup';
 import { removeTopology } from '../../../src/app/create';
+import { doExerciseStep } from '../../../src/app/exercise';
 import { proposeApply } from '../../../src/app/proposals/apply';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { verifyTopology } from '../../../src/app/repair';
@@ -14,6 +15,7 @@ import { listBackups } from '../../../src/docker/volumes';
 import type { Backup } from '../../../src/domain/backup';
 import { assertChecks } from '../../../src/domain/checks';
 import { specToRepeat } from '../../../src/domain/current-spec';
+import type { ExerciseProgress } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
@@ -33,10 +35,19 @@ interface Made {
   }[];
   /** The workspace's storage, where 1.0.0 kept the activity. */
   readonly stored: Readonly<Record<string, unknown>>;
+  readonly progress?: ExerciseProgress;
+}
+
+interface Wanted {
+  readonly specs: readonly Spec[];
+  /** Applied to each topology after its creation. */
+  readonly changes?: Partial<Spec> | undefined;
+  /** A replication exercise, whose first step is done. */
+  readonly exerciseSpec?: Spec;
 }
 
 /** Has the released code itself create the topologies. */
-async function makeWith(version: string, commit: string, specs: readonly Spec[]): Promise<Made> {
+async function makeWith(version: string, commit: string, wanted: Wanted): Promise<Made> {
   const folder = mkdtempSync(join(tmpdir(), 'release-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const limits = { timeoutMs: 180_000, cwd: folder };
@@ -46,17 +57,18 @@ async function makeWith(version: string, commit: string, specs: readonly Spec[])
   symlinkSync(join(projectDir, 'node_modules'), join(folder, 'node_modules'), 'junction');
   const driver = join(projectDir, 'test/engine/update/use-release.cjs');
   return JSON.parse(
-    await run(process.execPath, ['--import', 'tsx', driver, version, JSON.stringify(specs)], limits),
+    await run(process.execPath, ['--import', 'tsx', driver, version, JSON.stringify(wanted)], limits),
   );
 }
 
 test.each([
-  ['1.0.0', 'aaa90f8'],
-  ['1.1.0', 'ab0aab8'],
+  ['1.0.0', 'aaa90f8', undefined],
+  ['1.1.0', 'ab0aab8', undefined],
+  ['1.2.0', 'e6aad97b', { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] }],
 ])(
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   { timeout: 300_000 },
-  async (version, commit) => {
+  async (version, commit, changes) => {
     const bed = new Bed();
     const app = applicationOn(bed.monitor, 'an updated window', 'next');
     const specs = [
@@ -74,14 +86,19 @@ test.each([
       await app.close();
     }, 60_000);
 
-    const { topologies, stored } = await makeWith(version, commit, specs);
+    const { topologies, stored } = await makeWith(version, commit, { specs, changes });
     const memento = { keys: () => [], get: (key: string) => stored[key], update: async () => {} } as Memento;
     const storage = new TimelineStorage(memento, app.timeline, bed.monitor.store, app.log);
     onTestFinished(() => storage.dispose());
     expect(topologies).toHaveLength(3);
     for (const [i, { id, name, nodes, activity }] of topologies.entries()) {
       const topology = await readTopology(app, name);
-      expect(topology).toMatchObject({ id, origin: 'created', state: 'complete', spec: specs[i] });
+      expect(topology).toMatchObject({
+        id,
+        origin: 'created',
+        state: 'complete',
+        spec: { ...specs[i], ...changes },
+      });
       expect(topology.nodes.map((node) => node.id)).toEqual(nodes);
       assertChecks(await verifyTopology(app, topology, true, work()));
 
@@ -108,3 +125,20 @@ test.each([
     }
   },
 );
+
+test('an exercise that 1.2.0 began goes on at the same step', async () => {
+  const bed = new Bed();
+  const app = applicationOn(bed.monitor, 'an updated window', 'next');
+  const exerciseSpec = await bed.spec('replication', 'redis:8.0');
+  const read = () => readTopology(app, exerciseSpec.name);
+  onTestFinished(async () => {
+    await removeTopology(app, await read(), work());
+    await app.close();
+  }, 60_000);
+
+  const { progress } = await makeWith('1.2.0', 'e6aad97b', { specs: [], exerciseSpec });
+  expect(progress).toEqual({ shape: 'replication', done: 1 });
+  expect((await read()).exercise).toEqual(progress);
+  await doExerciseStep(app, await read(), work());
+  expect((await read()).exercise).toEqual({ shape: 'replication', done: 2 });
+});

@@ -43,13 +43,36 @@ const RELEASES = {
       backUp: (topology) => load('app/backup').createBackup(app, topology, topology.name, operation),
     };
   },
+  '1.2.0'() {
+    const app = RELEASES['1.1.0']();
+    return {
+      ...app,
+      async change(topology, fields) {
+        const request = { fields, omitted: 'keep' };
+        await (await load('app/proposals/apply').proposeApply(app, topology, request, operation)).run(
+          operation,
+        );
+      },
+      async exercise({ name, image, firstPort }) {
+        const { exerciseSpec, startExercise, doExerciseStep } = load('app/exercise');
+        const id = await startExercise(
+          app,
+          { ...exerciseSpec('replication', name, image), firstPort },
+          operation,
+        );
+        await doExerciseStep(app, await app.monitor.askAll(id), operation);
+        return app.monitor.store.get(id).exercise;
+      },
+    };
+  },
 };
 
-async function main(version, specs) {
-  const { monitor, timeline, stored, create, backUp, close } = RELEASES[version]();
+async function main(version, { specs, changes, exerciseSpec }) {
+  const { monitor, timeline, stored, create, change, exercise, backUp, close } = RELEASES[version]();
   const made = [];
   for (const spec of specs) {
     const id = await create(spec, spec.auth === 'password' ? 'chosen' : undefined);
+    if (changes) await change(await monitor.askAll(id), changes);
     const topology = await monitor.askAll(id);
     // In a cluster, each of these keys belongs to another master.
     const keys = ['b', 'c', 'a'];
@@ -61,8 +84,9 @@ async function main(version, specs) {
     made.push({ id, name: spec.name, nodes: topology.nodes.map((node) => node.id) });
   }
   const topologies = made.map((one) => ({ ...one, activity: timeline.latest(one.id, 100) }));
+  const progress = exerciseSpec && (await exercise(exerciseSpec));
   await close();
-  process.stdout.write(JSON.stringify({ topologies, stored }), () => process.exit());
+  process.stdout.write(JSON.stringify({ topologies, stored, progress }), () => process.exit());
 }
 
 void main(process.argv[2], JSON.parse(process.argv[3]));

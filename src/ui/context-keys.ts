@@ -7,7 +7,7 @@ import { type EngineTrouble, engineTrouble } from '../docker/engine-errors';
 import { nodeCapabilities, shownRole, topologyCapabilities } from '../domain/capabilities';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
-import { FILE_GLOB } from '../domain/topology-file-name';
+import { FILE_GLOB, isTopologyFile } from '../domain/topology-file-name';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import type { EngineSessions } from '../monitor/engine-sessions';
 import type { EngineStatus } from '../monitor/store';
@@ -88,17 +88,28 @@ function possibleNow(sessions: EngineSessions, migrations: Application['migratio
   ]);
 }
 
-/** Reports whether the workspace contains a topology file. If it does, VS Code activates the extension by itself. */
+/**
+ * Reports whether the workspace contains a topology file. If it does, VS Code activates the extension by itself. Its
+ * watcher misses files that are created while the window is starting, so opening one counts too.
+ */
 function watchTopologyFiles(tell: (are: boolean) => void, log: Log): Disposable {
-  const pattern = FILE_GLOB;
-  const look = () =>
-    workspace.findFiles(pattern, '**/node_modules/**', 1).then(
-      (found) => tell(found.length > 0),
+  let searches = 0;
+  const look = (): void => {
+    const search = ++searches;
+    workspace.findFiles(FILE_GLOB, '**/node_modules/**', 1).then(
+      // An earlier search may end after a later one.
+      (found) => search === searches && tell(found.length > 0),
       (error: unknown) => log.warn(`looking for topology files: ${errorMessage(error)}`),
     );
-  const watcher = workspace.createFileSystemWatcher(pattern, false, true, false);
-  void look();
-  return Disposable.from(watcher, watcher.onDidCreate(look), watcher.onDidDelete(look));
+  };
+  const watcher = workspace.createFileSystemWatcher(FILE_GLOB, false, true, false);
+  look();
+  return Disposable.from(
+    watcher,
+    watcher.onDidCreate(look),
+    watcher.onDidDelete(look),
+    workspace.onDidOpenTextDocument(({ uri }) => isTopologyFile(uri.path) && look()),
+  );
 }
 
 /** Records whether new terminals have a topology's address in their environment. */

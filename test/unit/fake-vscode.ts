@@ -390,6 +390,7 @@ export const workspace = {
   createFileSystemWatcher: () => ({ onDidCreate: nothing, onDidDelete: nothing, dispose() {} }),
   isTrusted: true,
   onDidChangeConfiguration: nothing,
+  onDidOpenTextDocument: nothing,
   onDidGrantWorkspaceTrust: () => ({ dispose() {} }),
   getConfiguration: (section: string) => {
     const valuesOf = (key: string) => ({

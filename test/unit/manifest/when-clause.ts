@@ -4,8 +4,8 @@ import { expect } from 'vitest';
 export function holds(clause: string, keys: ReadonlyMap<string, unknown>): boolean {
   return clause.split(' || ').some((part) =>
     part.split(' && ').every((term) => {
-      const [, key = '', pattern] = /^(\S+) =~ \/(.+)\/$/.exec(term) ?? [];
-      if (pattern !== undefined) return new RegExp(pattern).test(String(keys.get(key) ?? ''));
+      const [, key = '', pattern, flags] = /^(\S+) =~ \/(.+)\/(i?)$/.exec(term) ?? [];
+      if (pattern !== undefined) return new RegExp(pattern, flags).test(String(keys.get(key) ?? ''));
       const [, left = '', right] = /^(\S+) == (\S+)$/.exec(term) ?? [];
       if (right !== undefined) return keys.get(left) === right;
       expect(term).toMatch(/^!?[\w.]+$/);

@@ -139,3 +139,16 @@ test('a running migration can be paused and canceled, a paused one continued', a
   await over;
   await vi.waitFor(() => expect(ofMigrations()).toEqual([]));
 });
+
+test('the commands for the topology file in front are offered before the workspace has been searched', () => {
+  const offeredOn = (file: string) => {
+    const keys = new Map<string, unknown>([
+      ['resourceFilename', file],
+      ['isWorkspaceTrusted', true],
+    ]);
+    return menus.commandPalette.filter(({ when }) => holds(when, keys)).map(({ command }) => command);
+  };
+  const forFiles = ['redisTopologyLab.upFromFile', 'redisTopologyLab.applyFile'];
+  expect(offeredOn('Shop.Redis-Topology.json')).toEqual(expect.arrayContaining(forFiles));
+  expect(offeredOn('package.json')).not.toEqual(expect.arrayContaining(forFiles));
+});

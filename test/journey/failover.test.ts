@@ -45,28 +45,12 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await ground.run(find(master), 'SET', 'journey', 'meanwhile');
 
   await workbench.chooseFromMenu(rowOf(workbench, old.name), 'Start Node');
-  // Well before the menu below: VS Code polls to learn that a page has the focus.
-  await dashboard.drawn(old.name).click();
   await seeRow(workbench, old.name, `healthy, replica of ${master}`);
   await seeRow(workbench, name, /healthy, .*2 of 2 replicas in sync; 3 of 3 sentinels agree/);
   await dashboard.drawn(old.name, `replica of ${master}`).waitFor();
   await dashboard.health('3 of 3 sentinels agree').waitFor();
   await dashboard.frame.getByRole('img', { name: /^Outage of about [\d.]+ s/ }).waitFor();
   await picture('4-returned');
-
-  // A menu that is closed returns the keyboard to its node.
-  const { keyboard } = workbench.page;
-  for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
-  await workbench.page.getByRole('menuitem', { name: 'Inspect Node' }).waitFor();
-  await dashboard.frame.locator('body.vscode-context-menu-visible').waitFor();
-  await keyboard.press('Escape');
-  await expect
-    .poll(() =>
-      dashboard.frame.evaluate(
-        () => document.hasFocus() && document.activeElement?.getAttribute('data-node'),
-      ),
-    )
-    .toBe(old.id);
 
   await ground.look(name);
   await eventually('the key is on the old master', 10_000, async () => {

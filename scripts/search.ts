@@ -8,12 +8,15 @@ import { removeByLabel } from '../src/operations/remove-topology';
 import { Bed } from '../test/engine/create/bed';
 import { useBuiltInEngine } from '../test/lab/built-in-engine';
 import { findEngine } from '../test/lab/engine';
+import { buildExtension } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
 import { withLock } from '../test/lab/lock';
 import { cacheDir, resultsDir } from '../test/lab/paths';
 import { type Say, timedSay } from '../test/lab/say';
+import { runChanges } from '../test/search/change-round';
 import { DataRounds } from '../test/search/data-rounds';
+import { planChanges } from '../test/search/plan-changes';
 import { planRound } from '../test/search/plan-round';
 import { runRound } from '../test/search/run-round';
 
@@ -30,6 +33,8 @@ interface SearchOptions {
   readonly atOnce: number;
   /** Only take generated data sets through the operations, and skip the rounds with faults. */
   readonly data: boolean;
+  /** Only change versions and settings, and remove containers and networks. */
+  readonly changes: boolean;
   /** Use Docker instead of the built-in engine. */
   readonly docker: boolean;
   /** Print the steps of each round as they happen, not only those of failed rounds. */
@@ -45,6 +50,7 @@ function searchOptions(args: string[]): SearchOptions {
     for: text,
     'at-once': text,
     data: flag,
+    changes: flag,
     docker: flag,
     verbose: flag,
   } as const;
@@ -62,13 +68,17 @@ function searchOptions(args: string[]): SearchOptions {
     forMs: number('for', Number.POSITIVE_INFINITY) * 60_000,
     atOnce: number('at-once', 1),
     data: values.data,
+    changes: values.changes,
     docker: values.docker,
     verbose: values.verbose,
   };
 }
 
 /** Runs rounds until their number or the time is reached. @returns the seeds of those that failed */
-async function search({ seed: first, rounds, forMs, atOnce, data, verbose }: SearchOptions, say: Say) {
+async function search(
+  { seed: first, rounds, forMs, atOnce, data, changes, verbose }: SearchOptions,
+  say: Say,
+) {
   const failed: number[] = [];
   const end = Date.now() + forMs;
   const underWay = new Set<number>();
@@ -78,9 +88,11 @@ async function search({ seed: first, rounds, forMs, atOnce, data, verbose }: Sea
     while (next < first + rounds && Date.now() < end) {
       const seed = next++;
       underWay.add(seed);
-      const survivesFaults = data || (await passes(seed, verbose, say));
-      const keepsData = await dataRounds.passes(seed, verbose, say);
-      if (!survivesFaults || !keepsData) failed.push(seed);
+      const all = !data && !changes;
+      const survivesFaults = !all || (await passes(seed, verbose, say));
+      const keepsData = !(all || data) || (await dataRounds.passes(seed, verbose, say));
+      const survivesChanges = !(all || changes) || (await passesChanges(seed, verbose, say));
+      if (!survivesFaults || !keepsData || !survivesChanges) failed.push(seed);
       underWay.delete(seed);
       writeFileSync(nextFile, String(Math.min(next, ...underWay)));
     }
@@ -108,11 +120,23 @@ async function passes(seed: number, verbose: boolean, say: Say): Promise<boolean
   return passed;
 }
 
+async function passesChanges(seed: number, verbose: boolean, say: Say): Promise<boolean> {
+  const plan = planChanges(seed);
+  const told = (line: string) => `${String(seed).padStart(5)} ${line}`;
+  const { course, problem } = await runChanges(plan, (line) => verbose && console.log(told(line)));
+  if (problem && !verbose) console.log(course.map(told).join('\n'));
+  const kinds = plan.changes.map(({ kind }) => kind).join(', ');
+  say(`changes ${seed} ${problem ? 'FAILED' : 'passed'}: ${plan.shape} of ${plan.image}; ${kinds}`);
+  if (problem) console.log(`Again: npm run search -- --changes --seed ${seed} --rounds 1`);
+  return !problem;
+}
+
 live(async (atEnd) => {
   const options = searchOptions(process.argv.slice(2));
   const say = timedSay();
   const run = async (): Promise<number> => {
     await ensureImages(LAB_IMAGES, say);
+    await buildExtension(say);
     const failed = await search(options, say);
     say(failed.length > 0 ? `failed: ${failed.join(', ')}` : 'every round passed');
     return failed.length > 0 ? 1 : 0;

@@ -24,6 +24,7 @@ import { connectNodes, explained, type FailoverNode } from '../node-handle';
 import { memoryAfterEviction } from '../read-memory';
 import { readSettings } from '../server-settings';
 import { settleAll } from '../wait';
+import { skippedWrites } from './skipped-writes';
 
 interface Roles<Node = FailoverNode> {
   /** Undefined if it is lost. */
@@ -80,9 +81,10 @@ export async function checkReadiness(
     ...writeLosses(next, followers.length - problems.length),
   ];
   const isWritable = unwritable.length === 0 && !mayStayFull(next);
+  const skipped = master ? await skippedWrites(monitor, master, to, next, operation) : [];
   refuseLoss(
     operation,
-    [...unwritable, ...(old ? accessLosses(old, next) : []), ...problems],
+    [...skipped, ...unwritable, ...(old ? accessLosses(old, next) : []), ...problems],
     text('Nothing was changed. Correct that first, or fail over to another replica.'),
   );
   const unchecked = [next, ...followers.map(({ facts }) => facts)]

@@ -118,8 +118,7 @@ export async function accessForPrograms(
   topologyId: string,
   folder: string,
 ): Promise<ProgramAccess> {
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = connectionInfo(topology, 'host', password !== undefined);
   // By its name, programs can have the topology failed over, or a node killed.

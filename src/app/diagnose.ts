@@ -1,6 +1,5 @@
-import { Failure } from '../domain/failure';
+import { existing } from '../domain/failure';
 import type { Health } from '../domain/snapshot';
-import { text } from '../domain/text';
 import { diagnosedHealth } from '../domain/topology-health';
 import type { Examination } from '../monitor/diagnostics';
 import type { Application } from './application';
@@ -20,7 +19,6 @@ export async function diagnoseTopology(
   topologyId: string,
   signal?: AbortSignal,
 ): Promise<Diagnosis> {
-  const examination = await diagnostics.diagnose(topologyId, signal);
-  if (!examination) throw new Failure(text('This topology no longer exists.'));
+  const examination = existing(await diagnostics.diagnose(topologyId, signal));
   return { ...examination, health: diagnosedHealth(examination.topology, examination.findings) };
 }

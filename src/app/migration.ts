@@ -1,4 +1,4 @@
-import { Cancelled, errorMessage, Failure } from '../domain/failure';
+import { Cancelled, errorMessage, existing, Failure } from '../domain/failure';
 import { LossRefused } from '../domain/loss';
 import {
   type MigrationEnd,
@@ -30,8 +30,7 @@ export async function estimateMigration(
   topologyId: string,
   moves: readonly Move[],
 ): Promise<MigrationEstimate> {
-  const topology = monitor.store.get(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(monitor.store.get(topologyId));
   const problem = movesProblem(topology, moves);
   if (problem) throw new Failure(problem);
   return estimate(monitor, topologyId, moves);

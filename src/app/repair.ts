@@ -1,6 +1,6 @@
 import type { Check } from '../domain/checks';
 import type { FailoverStep } from '../domain/failover/failover-plan';
-import { Failure } from '../domain/failure';
+import { existing, Failure } from '../domain/failure';
 import {
   currentFinding,
   type Finding,
@@ -109,11 +109,8 @@ export async function planRepairs(
   return { examined: topology, plans, remaining: problemsIn(findings).filter((one) => !isAddressed(one)) };
 }
 
-async function examine({ diagnostics }: Application, topologyId: string): Promise<Examination> {
-  const examination = await diagnostics.diagnose(topologyId);
-  if (!examination) throw new Failure(text('This topology no longer exists.'));
-  return examination;
-}
+const examine = async ({ diagnostics }: Application, topologyId: string): Promise<Examination> =>
+  existing(await diagnostics.diagnose(topologyId));
 
 function demandRepairable(findings: readonly Finding[], id: string): RepairableFinding {
   const finding = findingToRepair(findings, id);

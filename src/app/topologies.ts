@@ -40,11 +40,8 @@ export async function openTopology(
 }
 
 /** Queries the nodes of a topology that is listed already. @throws Failure */
-export async function queryTopology(app: Application, id: string): Promise<TopologySnapshot> {
-  const topology = await app.at(id).monitor.askAll(id);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
-  return topology;
-}
+export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
+  app.at(id).monitor.query(id);
 
 async function locate({ sessions }: Application, wanted: string | undefined): Promise<string> {
   await refreshAll(sessions);

@@ -1,5 +1,5 @@
 import { maskSecrets } from './mask';
-import { render, type Text, type Translate } from './text';
+import { render, type Text, type Translate, text } from './text';
 
 /** What a user can do about a failure. The editor offers a button, the command line a command or an option. */
 export type FailureAction =
@@ -84,4 +84,10 @@ export const isAggregate = (value: unknown): value is AggregateError =>
 export function errorMessage(error: unknown): string {
   if (isAggregate(error) && error.errors.length > 0) return errorMessage(error.errors[0]);
   return maskSecrets(isError(error) ? error.message || error.name : String(error));
+}
+
+/** What was looked up about a topology. @throws Failure if nothing was found */
+export function existing<T>(found: T | undefined): T {
+  if (found === undefined) throw new Failure(text('This topology no longer exists.'));
+  return found;
 }

@@ -3,7 +3,7 @@ import type { Endpoint } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { Emitter } from '../domain/emitter';
-import { errorMessage, Failure } from '../domain/failure';
+import { errorMessage, existing, Failure } from '../domain/failure';
 import type { Log } from '../domain/log';
 import type { Secrets } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
@@ -156,6 +156,20 @@ export class EngineMonitor {
     const topology = this.store.get(topologyId);
     if (topology) await this.#polling.askNow(topology.nodes.map((node) => ({ topology, node })));
     return this.store.get(topologyId);
+  }
+
+  /**
+   * Like {@link askAll}, for a topology that has to exist.
+   * @param options `relist` lists the containers first. `retry` asks once more if a node is unreachable, because its
+   *   connection may just have ended
+   * @throws Failure
+   */
+  async query(topologyId: string, { relist = false, retry = false } = {}): Promise<TopologySnapshot> {
+    if (relist) await this.relist();
+    const first = await this.askAll(topologyId);
+    if (!retry || first?.nodes.every(({ answer }) => answer.kind !== 'unreachable')) return existing(first);
+    await this.connect();
+    return this.query(topologyId);
   }
 
   /** {@inheritDoc Polling.hadAppendOnlyFile} */

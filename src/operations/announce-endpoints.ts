@@ -28,8 +28,7 @@ export async function announceFor(
   location: ClientLocation,
   operation: OperationContext,
 ): Promise<string[]> {
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   refuseUnfit(topology, location);
   const nodes = await nodeHandles(monitor, topology);
   const wanted = SETTINGS[location];

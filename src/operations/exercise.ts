@@ -1,6 +1,5 @@
 import { planStep, type StepAction } from '../domain/exercise/plan-step';
 import { awaitedNodes, currentStep, type StepId } from '../domain/exercise/progress';
-import { Failure } from '../domain/failure';
 import { refuseLoss } from '../domain/loss';
 import { nodeHealth } from '../domain/node-health';
 import type { OperationContext } from '../domain/operation-context';
@@ -32,8 +31,7 @@ export async function performStep(
   await waitUntil(
     text('waiting for the servers to complete the step'),
     async () => {
-      const topology = await monitor.askAll(topologyId);
-      if (!topology) throw new Failure(text('This topology no longer exists.'));
+      const topology = await monitor.query(topologyId);
       if (currentStep(topology) !== step) return true;
       const actions = planStep(step, topology).filter((action) => !performed.has(keyOf(action)));
       refuseLoss(

@@ -44,8 +44,7 @@ export async function promote(
   operation: OperationContext,
 ): Promise<FailoverOutcome> {
   await monitor.connect();
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const promotion = planned(topology, nodeId, method);
   try {
     return await carryOut(monitor, topology, promotion, operation);

@@ -17,7 +17,7 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ServerError } from '../../redis/reply';
 import { NotYet, waitUntil } from '../wait';
 import { demandOneDatabase, listKeys, moveKeyByKey, type SlotTransfer } from './key-by-key';
-import { askedNow, type MigrationContext, migrate } from './migrate';
+import { type MigrationContext, migrate } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import { CircuitBreaker, KeyConflict, migrateKeys } from './migrate-keys';
 import {
@@ -104,7 +104,7 @@ async function closeOpenSlots(
     // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
     // (seen on 9.1). Closing the slot again reaches it once it is connected.
     if (isOpen) {
-      for (const name of withOpenSlots(await askedNow(monitor, topologyId)))
+      for (const name of withOpenSlots(await monitor.query(topologyId, { retry: true })))
         migration.counter.remark(text('{0} still reports open slots: try again once it is in sync', name));
     }
     for (const name of silent)
@@ -125,7 +125,7 @@ function withCurrentRoles(
 ): Promise<TopologySnapshot> {
   let isWaiting = false;
   const look = async () => {
-    const topology = await askedNow(monitor, topologyId);
+    const topology = await monitor.query(topologyId, { retry: true });
     const [replaced] = replacedImporters(topology);
     if (!replaced) return topology;
     if (!isWaiting) operation.step(text('Waiting for {0} to become a replica', replaced.name));

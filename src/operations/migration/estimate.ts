@@ -1,4 +1,4 @@
-import { errorMessage, Failure } from '../../domain/failure';
+import { errorMessage, existing, Failure } from '../../domain/failure';
 import { chooseMethod } from '../../domain/migration/migration-method';
 import type { MigrationEstimate, MoveMethod } from '../../domain/migration/migration-progress';
 import type { Move } from '../../domain/migration/moves';
@@ -27,8 +27,7 @@ export async function estimateMigration(
   moves: readonly Move[],
 ): Promise<MigrationEstimate> {
   await monitor.connect();
-  const topology = monitor.store.get(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(monitor.store.get(topologyId));
   const nodeOf = (id: string) => topology.nodes.find((n) => n.id === id);
   const counted = await countMoves(moves, async (id) => ({
     name: nodeOf(id)?.name ?? id,
@@ -58,8 +57,7 @@ const ALL_SLOTS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_COUNT - 1
  * @throws Failure when the topology is gone or has no responding master
  */
 export async function slotHeat(monitor: EngineMonitor, topologyId: string): Promise<SlotStats> {
-  const topology = monitor.store.get(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(monitor.store.get(topologyId));
   const masters = topology.nodes.filter((n) => observedRole(n) === 'master');
   if (masters.length === 0) throw new Failure(text('No master of {0} is responding.', topology.name));
   const at = monitor.now();

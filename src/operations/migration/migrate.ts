@@ -292,11 +292,5 @@ export class MigrationCounter {
  * connection may just have ended.
  * @throws Failure when it is gone
  */
-export async function askedNow(monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> {
-  await monitor.connect();
-  const first = await monitor.askAll(topologyId);
-  const silent = first?.nodes.some((node) => node.answer.kind === 'unreachable');
-  const topology = silent ? await monitor.askAll(topologyId) : first;
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
-  return topology;
-}
+export const askedNow = (monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> =>
+  monitor.query(topologyId, { retry: true });

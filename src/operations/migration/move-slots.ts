@@ -10,7 +10,7 @@ import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { moveAtomically } from './atomic';
 import { moveKeyByKey, type SlotTransfer } from './key-by-key';
-import { askedNow, type MigrationContext, migrate } from './migrate';
+import { type MigrationContext, migrate } from './migrate';
 import { CircuitBreaker } from './migrate-keys';
 import { type CountedMove, countKeys, countMoves, keysIn } from './migration-node';
 import type { Migrations } from './running-migrations';
@@ -40,7 +40,7 @@ export async function moveSlots(
   options: MoveOptions,
   operation: OperationContext,
 ): Promise<MigrationResult> {
-  const topology = await askedNow(monitor, topologyId);
+  const topology = await monitor.query(topologyId, { retry: true });
   const problem = movesProblem(topology, moves);
   if (problem)
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, problem), {
@@ -141,8 +141,7 @@ export async function spreadSlots(
   operation: OperationContext,
   options: MoveOptions = {},
 ): Promise<MigrationResult> {
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const request = {
     kind: 'rebalance',
     weights: {},

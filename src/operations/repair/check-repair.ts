@@ -1,4 +1,4 @@
-import { Failure } from '../../domain/failure';
+import { existing } from '../../domain/failure';
 import { evaluateNow } from '../../domain/findings/evaluate-rules';
 import { type Finding, mastersIn } from '../../domain/findings/rule';
 import type { OperationContext } from '../../domain/operation-context';
@@ -38,8 +38,7 @@ export async function checkRepair(
     await monitor.askAll(before.id);
     // The new answers decide which nodes still belong together.
     await monitor.relist();
-    const now = await diagnostics.diagnose(before.id, signal);
-    if (!now) throw new Failure(text('This topology no longer exists.'));
+    const now = existing(await diagnostics.diagnose(before.id, signal));
     const result = recheck(before, now.topology, now.findings, [finding]);
     const isDone = isLast ? result.resolved : !result.remaining.some(({ id }) => id === finding.id);
     // Sentinels that leave TILT mode may still fail over, which then needs its own time to settle.

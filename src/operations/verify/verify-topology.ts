@@ -1,5 +1,5 @@
 import type { Check } from '../../domain/checks';
-import { errorMessage, Failure } from '../../domain/failure';
+import { errorMessage, existing } from '../../domain/failure';
 import { monitoredName } from '../../domain/node-health';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -25,8 +25,7 @@ export async function verifyTopology(
   writes = true,
 ): Promise<Check[]> {
   await monitor.relist();
-  const topology = monitor.store.get(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(monitor.store.get(topologyId));
   operation.step(text('Checking {0}', topology.name));
   const checks = await verifyRunning(monitor, topology, operation.signal, writes);
   const asked = topology.shape === 'cluster' ? await monitor.askAll(topologyId) : undefined;

@@ -40,7 +40,7 @@ export const copyConnectionCode: Command = async (from, args) => {
   const which = text('Select a topology for the connection code');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const { monitor, log } = context;
-  const topology = (await monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await monitor.query(chosen.id);
   const client = await chooseClient();
   const location = await choosePlace(topology, connectionInfo(topology, 'host', false).onlyOn);
   const { code, info } = await connectionCode(context, topology, client, location);
@@ -216,7 +216,7 @@ async function alsoFor(
 export const chooseClientPlace: Command = async (from, args) => {
   const which = text('Select a cluster to choose where its clients run');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'announceable');
-  const topology = (await context.monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await context.monitor.query(chosen.id);
   const now = announcedFor(topology);
   const item = (location: ClientLocation, label: string, detail: string) => ({
     label,
@@ -264,7 +264,7 @@ export const runWith: Command = async (from, args) => {
   const which = text('Select a topology for new terminals');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const { monitor, log, terminalEnvironment, storageFolder } = context;
-  const topology = (await monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await monitor.query(chosen.id);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = connectionInfo(topology, 'host', password !== undefined);
   await demandWayIn(monitor, topology, info);

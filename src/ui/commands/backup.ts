@@ -103,7 +103,7 @@ export async function confirmReplacement(
   target: TopologySnapshot,
   replacement: Text,
 ): Promise<void> {
-  const now = (await context.monitor.askAll(target.id)) ?? target;
+  const now = await context.monitor.query(target.id);
   const { title, remarks } = await replacementQuestion(context, now, replacement);
   const [question, detail] = [localize(title), remarks.map(localize).join('\n')];
   const replace = t('Replace');

@@ -30,7 +30,7 @@ import { pickUnlessSingle, quickPick } from './quick-pick';
 export const failoverCommand: Command = async (from, args) => {
   const which = text('Select a topology to fail over');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
-  const topology = (await context.monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await context.monitor.query(chosen.id);
   const plan = await choosePlan(topology, args[0]);
   if (plan.kind === 'failover') {
     await confirm(

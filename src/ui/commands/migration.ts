@@ -92,8 +92,7 @@ export async function startMoving(
   moves: readonly Move[],
   method: MoveMethod | undefined,
 ): Promise<void> {
-  const topology = await context.monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await context.monitor.query(topologyId);
   const problem = movesProblem(topology, moves);
   if (problem) throw new Failure(problem);
   // Not awaited: `runCommand` reports every failure to the user and never throws.
@@ -114,8 +113,7 @@ const SHOWN_RANGES = 6;
 /** Offers to return the slots of an earlier migration. Returns at once; failures are shown in a notification. */
 export function moveBack(context: CommandContext, topologyId: string, done: readonly Move[]): void {
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], async () => {
-    const topology = await context.monitor.askAll(topologyId);
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = await context.monitor.query(topologyId);
     const moves = planMoveBack(topology, done);
     const nameOf = (id: string): string => findNodeByName(topology, id).name;
     const steps = moves.map(({ from, to, slots }) => ({

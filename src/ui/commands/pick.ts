@@ -9,7 +9,7 @@ import {
   topologyCapabilities,
 } from '../../domain/capabilities';
 import { describeNode, describeShape } from '../../domain/describe';
-import { Cancelled, Failure } from '../../domain/failure';
+import { Cancelled, existing, Failure } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { topologyHealth } from '../../domain/topology-health';
@@ -47,8 +47,7 @@ export async function pickTopology(
   await ensureListed(monitor);
   const [id] = args;
   if (typeof id === 'string') {
-    const topology = monitor.store.get(id) ?? monitor.store.findNode(id)?.topology;
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = existing(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
     return { context: from, topology };
   }
   assertRowExists(args);

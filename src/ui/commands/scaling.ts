@@ -25,7 +25,7 @@ import { quickPick } from './quick-pick';
 export const addReplicaCommand: Command = async (from, args) => {
   const which = text('Select a topology to add a replica to');
   const { context, topology } = await pickTopology(from, args, which, 'replicable');
-  const now = (await context.monitor.askAll(topology.id)) ?? topology;
+  const now = await context.monitor.query(topology.id);
   const clicked = now.nodes.find((n) => n.id === args[0] && observedRole(n) === 'master');
   const master = clicked ?? (await chooseMaster(now));
   await carryOutAddition(
@@ -60,7 +60,7 @@ async function chooseMaster(topology: TopologySnapshot): Promise<NodeSnapshot> {
 export const addSentinelCommand: Command = async (from, args) => {
   const which = text('Select a topology to add a sentinel to');
   const { context, topology } = await pickTopology(from, args, which, 'watchable');
-  const now = (await context.monitor.askAll(topology.id)) ?? topology;
+  const now = await context.monitor.query(topology.id);
   const quorum = await askQuorum(now);
   await carryOutAddition(
     context,
@@ -196,7 +196,7 @@ export const removeNodeCommand: Command = async (from, args) => {
   const which = text('Select a node to remove');
   const { context, chosen } = await pickNodes(from, args, which, (one) => canRemoveNodes(one.topology));
   const [{ node, topology }] = chosen;
-  const now = (await context.monitor.askAll(topology.id)) ?? topology;
+  const now = await context.monitor.query(topology.id);
   const removal = planRemoval(now, node.id);
   if (removal.kind === 'cannot')
     throw new Failure(text('{0} cannot be removed: {1}', node.name, removal.why));

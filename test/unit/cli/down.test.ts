@@ -22,7 +22,7 @@ async function remove(wanted: string, madeFrom: string | undefined): Promise<voi
   const made = { ...topology('replication', [observed(0, master())]), name: 'orders', file: madeFrom };
   const monitor = {
     relist: async () => {},
-    askAll: async () => made,
+    query: async () => made,
     discovery: { settle: async () => false },
   };
   const session = { monitor };

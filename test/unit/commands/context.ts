@@ -1,3 +1,4 @@
+import { existing } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 import { Store } from '../../../src/monitor/store';
@@ -19,6 +20,7 @@ export function contextWith(
     now: () => 1,
     connect: async () => ({}),
     askAll: async (id: string) => store.get(id),
+    query: async (id: string) => existing(store.get(id)),
     credentials: {
       loginOf: async (_: string, user: string) =>
         passwords[user] === undefined ? undefined : { user, password: passwords[user] },

@@ -64,11 +64,11 @@ describe('a target that was replaced and comes back', () => {
   test('delays finishing the migration, which says so once and can be canceled', async () => {
     const cancel = new AbortController();
     let looks = 0;
-    const askAll = async () => {
+    const query = async () => {
       if (++looks === 3) cancel.abort();
       return comeback(OWNERS);
     };
-    const monitor = { connect: async () => {}, askAll } as unknown as EngineMonitor;
+    const monitor = { query } as unknown as EngineMonitor;
     const steps: string[] = [];
     const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
     await expect(finishMigration(monitor, new Migrations(), 't', operation)).rejects.toThrow(Cancelled);

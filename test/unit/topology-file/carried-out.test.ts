@@ -47,6 +47,7 @@ function engine(name: string, made: readonly { name: string; file?: string }[]) 
   const monitor = {
     relist: async () => {},
     askAll: async () => topologies[0],
+    query: async () => topologies[0],
     connect: act,
     containerSettings: () => ({ publishOn: '127.0.0.1' }),
     store: { topologies, get: () => topologies[0] },

@@ -97,3 +97,24 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
     expect(codeFor('readOnly')).not.toMatch(writes);
   },
 );
+
+test('StackExchange.Redis gets the containers’ addresses mapped even if nodes announce 127.0.0.1', () => {
+  const info = connectionInfo(cluster(HERE, '127.0.0.1', '127.0.0.1'), 'host', false);
+  const mapping = CLIENTS.filter(({ code }) => code(info).includes('10.0.0.2'));
+  expect(mapping.map(({ language }) => language)).toEqual(['csharp']);
+  expect(mapping[0]?.code(info)).toContain(
+    '["10.0.0.2:6379"] = new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)',
+  );
+});
+
+test.each([
+  ['6.0.20', 'a@b', 'redis://default:a%40b@127.0.0.1:6379'],
+  ['5.0.14', 'a@b', 'redis://:a%40b@127.0.0.1:6379'],
+  ['8.0.2', undefined, 'redis://127.0.0.1:6379'],
+])('the URL of Redis %s with the password %s is %s', (version, password, url) => {
+  const answer = master();
+  if (answer.kind !== 'data') throw new Error('no data node');
+  const node = observed(0, { ...answer, server: { ...answer.server, version } });
+  const info = connectionInfo(topology('replication', [node]), 'host', password !== undefined);
+  expect(environmentOf(info, password).REDIS_URL).toBe(url);
+});

@@ -78,3 +78,10 @@ describe('extra configuration lines', () => {
     '$(x) y',
   ])('%j is refused', (l) => expect(extraConfigProblem(l)).toBeDefined());
 });
+
+test.each(['search-_numeric-compress yes', 'mymodule.some_setting 1'])(
+  '“%s” is a module’s setting',
+  (line) => {
+    expect(extraConfigProblem(line)).toBeUndefined();
+  },
+);

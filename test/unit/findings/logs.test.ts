@@ -64,6 +64,18 @@ const EXITS: [cause: string, log: string[]][] = [
     failedStart('Bad file format reading the append only file a.aof: make a backup'),
   ],
   [
+    'a part of its append-only file is missing',
+    failedStart(
+      'Unable to obtain the AOF file appendonly.aof.1.base.rdb length. stat: No such file or directory',
+    ),
+  ],
+  [
+    'needs a module or command',
+    failedStart(
+      "Error reading the append only file appendonly.aof.1.incr.aof, error: unknown command 'BF.ADD'",
+    ),
+  ],
+  [
     'can write to',
     failedStart('Sentinel config file /s.conf is not writable: Permission denied. Exiting...'),
   ],

@@ -1,0 +1,95 @@
+// @module-tag docker
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { cliCommand } from '../../../src/app/redis-cli';
+import { exec } from '../../../src/docker/exec';
+import { startRelay } from '../../../src/docker/loopback-relay';
+import { NEVER } from '../../../src/domain/operation-context';
+import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { portsSearchMisses } from '../../../src/monitor/search-evidence';
+import { run } from '../../lab/run';
+import { succeed } from '../cli/command-line';
+import { Bed } from './bed';
+import { imageWithPerl, removeImage } from './derived-image';
+
+const bed = new Bed();
+let image = '';
+let id = '';
+
+beforeAll(async () => {
+  image = await imageWithPerl();
+  const changes = { clients: 'host', replicasPerMaster: 0, tls: true } as const;
+  ({ id } = await bed.create(await bed.spec('cluster', image, changes)));
+}, 300_000);
+
+afterAll(async () => {
+  await bed.dispose();
+  await removeImage(image);
+});
+
+function nodeAt(index: number): NodeSnapshot {
+  const found = bed.get(id).nodes[index];
+  if (!found) throw new Error(`no node ${index}`);
+  return found;
+}
+
+const shell = async ({ container }: NodeSnapshot, script: string, ...args: string[]): Promise<string> =>
+  (await exec(await bed.engine(), container.id, ['sh', '-c', script, 'sh', ...args])).stdout.trim();
+
+/** Dials a node as the search module does. @returns the port of the server that responds, if any does */
+const dial = (from: NodeSnapshot, to: NodeSnapshot): Promise<string> =>
+  shell(from, 'timeout 5 "$@" CONFIG GET tls-port | tail -n 1', ...cliCommand(to, false));
+
+const relays = (node: NodeSnapshot): Promise<string> =>
+  shell(node, "grep -l '^loopback-relay' /proc/[0-9]*/cmdline | wc -l");
+
+/** The module in the images that can be built is older. */
+const missedBySearch = async (node: NodeSnapshot, searchVersion = 80_213): Promise<number[] | undefined> =>
+  portsSearchMisses(await bed.engine(), node, {
+    searchVersion,
+    settings: { 'cluster-preferred-endpoint-type': 'hostname' },
+  });
+
+test('every node reaches every other one at 127.0.0.1 from the start', async () => {
+  for (const from of bed.get(id).nodes) {
+    for (const to of bed.get(id).nodes) expect(await dial(from, to)).toBe(String(to.port));
+    expect(await missedBySearch(from)).toEqual([]);
+  }
+});
+
+test('large values pass unchanged in both directions, for several clients at once', async () => {
+  const script = `for i in 1 2 3 4; do (
+    head -c 8000000 /dev/urandom > /tmp/$i; "$@" -x SET {a}$i < /tmp/$i > /dev/null
+    [ "$("$@" GET {a}$i | head -c 8000000 | cksum)" = "$(cksum < /tmp/$i)" ] && echo same; rm /tmp/$i
+  ) & done; wait`;
+  expect(await shell(nodeAt(0), script, ...cliCommand(nodeAt(2), false))).toBe('same\nsame\nsame\nsame');
+});
+
+test('a node that is disconnected is out of reach until it is connected again', async () => {
+  const { id: container, networkName = '', ip = '' } = nodeAt(1).container;
+  await run('docker', ['network', 'disconnect', networkName, container], { timeoutMs: 30_000 });
+  expect(await dial(nodeAt(0), nodeAt(1))).toBe('');
+  expect(await dial(nodeAt(0), nodeAt(2))).toBe(String(nodeAt(2).port));
+  await run('docker', ['network', 'connect', '--ip', ip, networkName, container], { timeoutMs: 30_000 });
+  await expect.poll(() => dial(nodeAt(0), nodeAt(1)), { timeout: 30_000 }).toBe(String(nodeAt(1).port));
+});
+
+test('it is there again after a restart by someone else, and finds a node that is added', async () => {
+  await run('docker', ['restart', nodeAt(0).container.id], { timeoutMs: 60_000 });
+  await succeed('up', bed.get(id).name);
+  await succeed('add', id, 'replica', '--of', nodeAt(1).name);
+  await bed.see(id, 'the new node', 30_000, ({ nodes }) => nodes.length === 4);
+  const added = bed.get(id).nodes.find(({ intended }) => intended === 'replica') ?? nodeAt(3);
+  await expect.poll(() => dial(nodeAt(0), added), { timeout: 30_000 }).toBe(String(added.port));
+  expect(await dial(added, nodeAt(0))).toBe(String(nodeAt(0).port));
+}, 180_000);
+
+test('without it, as in clusters of earlier releases, search is cut off, and “cli” starts one', async () => {
+  const node = nodeAt(0);
+  await shell(node, "kill $(grep -l '^loopback-relay' /proc/[0-9]*/cmdline | cut -d/ -f3)");
+  await expect.poll(() => relays(node)).toBe('0');
+  expect(await missedBySearch(node)).toHaveLength(2);
+  expect(await missedBySearch(node, 81_000)).toBeUndefined();
+  expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
+  expect(await startRelay(await bed.engine(), node.container.id, NEVER)).toBe(true);
+  expect(await relays(node)).toBe('1');
+});

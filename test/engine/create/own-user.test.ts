@@ -1,0 +1,42 @@
+// @module-tag docker
+import { afterAll, expect, test } from 'vitest';
+import { exec } from '../../../src/docker/exec';
+import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { removeTopology } from '../../../src/operations/remove-topology';
+import { Bed, node, work } from './bed';
+import { derivedImage, removeImage } from './derived-image';
+
+const bed = new Bed();
+afterAll(() => bed.dispose());
+
+test.each([
+  ['1001', '999 0'],
+  ['1001:1002', '999 1002'],
+  ['nobody', '999 65534'],
+  ['redis', '999 999'],
+  ['root', '999 999'],
+])('the server of an image with USER %s runs as “%s”, and keeps its data', async (user, runsAs) => {
+  const image = await derivedImage([`USER ${user}`]);
+  try {
+    const { id } = await bed.create(await bed.spec('replication', image, { replicas: 0 }));
+    try {
+      const master = node(bed.get(id), (one) => one.intended === 'master');
+      const { stdout } = await exec(await bed.engine(), master.container.id, [
+        'stat',
+        '-c',
+        '%u %g',
+        '/proc/1',
+      ]);
+      expect(stdout.trim()).toBe(runsAs);
+      for (const command of [['SET', 'k', 'v'], ['SAVE'], ['CONFIG', 'REWRITE']])
+        expect(await bed.run(master, ...command)).toBe('OK');
+      await stopNodes(bed.monitor, [master.id], work());
+      await startNodes(bed.monitor, [master.id], work());
+      await expect.poll(() => bed.run(master, 'GET', 'k'), { timeout: 30_000 }).toBe('v');
+    } finally {
+      await removeTopology(bed.monitor, id, work());
+    }
+  } finally {
+    await removeImage(image);
+  }
+});

@@ -18,6 +18,9 @@ export const MOST_MEGABYTES = 2 ** 33 - 1;
 /** A sentinel accepts more, but reads its settings as 32-bit numbers when it starts again (sentinel.c, `atoi`). */
 const MOST_FOR_SENTINELS = 2 ** 31 - 1;
 
+/** A master votes only if twice the node timeout has passed since its last vote, which at first is in 1970. ms */
+const LONGEST_NODE_TIMEOUT_MS = 800_000_000_000;
+
 /** How much of a user's line a problem quotes, characters. */
 const QUOTED_LENGTH = 80;
 
@@ -64,6 +67,7 @@ export function specProblems(
       warning('replicasPerMaster', text('Without replicas, slots of a stopped master are not served.'));
     }
     if (spec.nodeTimeoutMs < 100) error('nodeTimeoutMs', text('The node timeout must be at least 100 ms.'));
+    atMost('nodeTimeoutMs', spec.nodeTimeoutMs, LONGEST_NODE_TIMEOUT_MS);
   }
   if (spec.shape === 'replication') {
     if (!Number.isInteger(spec.replicas) || spec.replicas < 0)
@@ -172,6 +176,9 @@ export function extraConfigProblem(line: string): Text | undefined {
   // Settings of modules are named `module.setting`, or like `search-_numeric-compress`.
   if (!/^[a-z][\w.-]*$/i.test(directive))
     return text('“{0}” is not a configuration directive.', shortened(directive));
+  // Text that is copied from a web page may have no-break spaces, which a server takes for part of the name.
+  if (/^[^ \t]/.test(trimmed.slice(directive.length)))
+    return text('Put an ordinary space after “{0}”.', shortened(directive));
   const name = directive.toLowerCase();
   if (ours.has(name)) return text('“{0}” is set by the topology.', directive);
   if (setsNodeTimeout(trimmed))

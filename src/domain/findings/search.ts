@@ -15,7 +15,8 @@ export const SEARCH_ADVICE = text(
 export const searchCutOff: Rule = {
   id: 'search-cut-off',
   summary: 'The search module cannot reach the other masters at 127.0.0.1',
-  severities: ['warning'],
+  // Most clusters with the module never use it, and “status” must not fail for those.
+  severities: ['info'],
   repairs: [],
   afterMs: 0,
   find: (snapshot) => {

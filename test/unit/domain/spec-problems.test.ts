@@ -85,3 +85,7 @@ test.each(['search-_numeric-compress yes', 'mymodule.some_setting 1'])(
     expect(extraConfigProblem(line)).toBeUndefined();
   },
 );
+
+test('a no-break space after a directive is refused before a server sees it', () => {
+  expect(extraConfigProblem('maxmemory-policy\u00a0allkeys-lru')?.key).toContain('ordinary space');
+});

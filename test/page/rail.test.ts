@@ -116,11 +116,18 @@ test('it is copied as text, with its steps; without a clipboard the text is ther
   await o.close();
 });
 
-test('a hundred entries are in the document at most, and an unchanged activity costs nothing', async () => {
+test('a hundred entries are in the document at most', async () => {
   const o = await open();
   await o.show(sentinel(), {}, { timeline: many(160) });
   expect(await rail(o).locator('.entry').count()).toBe(100);
   await expect.poll(() => rail(o).textContent()).toContain('60 older entries are hidden');
+  await o.close();
+});
+
+test('an unchanged activity costs nothing', { tags: ['all'] }, async () => {
+  const o = await open();
+  await o.show(sentinel(), {}, { timeline: many(160) });
+  await expect.poll(() => rail(o).locator('.entry').count()).toBe(100);
   const took = await o.page.evaluate(() => {
     const times = Array.from({ length: 9 }, () => {
       const start = performance.now();

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag docker
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

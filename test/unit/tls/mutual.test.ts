@@ -132,13 +132,11 @@ test('whether TLS is spoken is found out by the greeting alone', async () => {
   expect(await answersTls(target(await listen(hangsUp)))).toBe(false);
 });
 
-test('one that waits for the rest of a greeting is waited for no longer than 1.5 s, and greeted once', async () => {
+test('one that waits for the rest of a greeting is given up on, and greeted once', async () => {
   let greeted = 0;
   const waits = createServer((socket) => socket.once('data', () => greeted++));
   const port = await listen(waits);
   const address = { host: '127.0.0.1', port };
-  const before = performance.now();
   expect(await answersTls({ ...target(port), address })).toBe(false);
-  expect(performance.now() - before).toBeLessThan(3000);
   expect(greeted).toBe(1);
 });

@@ -3,13 +3,16 @@ import {
   drillVerdict,
   failedWrites,
   faultDone,
+  hadPrograms,
   lessons,
   longestWait,
   lostWrites,
+  testClientsOutcome,
 } from '../src/domain/drill/drill-result';
 import { possibleFaults } from '../src/domain/drill/plan-drill';
 import { shardFor } from '../src/domain/failover/plan-failover';
 import { programAdvice } from '../src/domain/programs/program-advice';
+import { programsOutcome } from '../src/domain/programs/program-impact';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import { text } from '../src/domain/text';
 import { actionLabel } from './action-labels';
@@ -19,7 +22,7 @@ import { compareButton, sideBySide } from './drill-comparison';
 import { type Child, el, type VNode } from './elements';
 import { duration, localize, number, t } from './l10n';
 import { memo } from './memo';
-import { programsTable } from './programs';
+import { adviceParagraphs, programsTable } from './programs';
 import { afterCause, dayOf, fullTime } from './rail/activity';
 import { runningNote } from './rail/rail';
 import { reportBar } from './report-bar';
@@ -84,7 +87,9 @@ function header(drill: DrillReport, victim: NodeSnapshot | undefined, scene: Sce
 
 /** The verdict and the main figures, which never change. */
 const summary = memo((drill: DrillReport): VNode => {
-  const { victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
+  const { victim, felt, rescue, masterAfter, trouble, remarks = [], programs = [], shape } = drill;
+  const hasPrograms = hadPrograms(drill);
+  const cures = programAdvice(programs, shape);
   const done = faultDone(drill);
   const tookOver = rescue.kind === 'failover' && masterAfter !== undefined && masterAfter !== victim.name;
   const lost = lostWrites(drill);
@@ -93,7 +98,11 @@ const summary = memo((drill: DrillReport): VNode => {
   return el(
     'div',
     { key: 'summary' },
-    el('h2', { id: 'verdict', class: 'verdict' }, localize(drillVerdict(felt))),
+    el(
+      'h2',
+      { id: 'verdict', class: 'verdict' },
+      localize(hasPrograms ? programsOutcome(programs) : drillVerdict(felt)),
+    ),
     el(
       'p',
       { class: 'dim' },
@@ -110,6 +119,17 @@ const summary = memo((drill: DrillReport): VNode => {
         localize(text('The topology had not fully recovered when the drill ended: {0}', trouble)),
       ),
     ...remarks.map((remark) => el('p', { class: 'trouble' }, localize(remark))),
+    hasPrograms && programsTable(programs),
+    hasPrograms &&
+      cures.length > 0 &&
+      el(
+        'section',
+        { class: 'cures', 'aria-labelledby': 'cures-title' },
+        heading('cures-title', t('What to change in your programs'), undefined),
+        ...cures.flatMap(adviceParagraphs),
+      ),
+    hasPrograms && heading('test-clients-title', t('Test clients of the drill'), undefined),
+    hasPrograms && el('p', { class: 'dim' }, localize(testClientsOutcome(felt))),
     el(
       'dl',
       { class: 'figures' },
@@ -127,7 +147,7 @@ const measured = memo((drill: DrillReport): VNode => {
   return el(
     'div',
     { key: 'measured' },
-    drill.programs && programsTable(drill.programs),
+    drill.programs && !hadPrograms(drill) && programsTable(drill.programs),
     course(drill),
     events.length > 0 &&
       el(
@@ -149,7 +169,7 @@ const measured = memo((drill: DrillReport): VNode => {
 function advice(drill: DrillReport, { snapshot, act }: Scene): Child {
   const setting = drill.shape === 'cluster' ? 'nodeTimeoutMs' : 'downAfterMs';
   const change = () => act.call({ name: 'topology', action: 'changeSettings', setting });
-  const found = [...lessons(drill), ...programAdvice(drill.programs ?? [], drill.shape)];
+  const found = lessons(drill);
   return (
     found.length > 0 &&
     el(

@@ -1,4 +1,4 @@
-import { programAdvice } from '../src/domain/programs/program-advice';
+import { type Advice, programAdvice } from '../src/domain/programs/program-advice';
 import {
   identityFacts,
   NO_PROGRAMS,
@@ -8,6 +8,8 @@ import {
   programName,
   programRow,
   programsOutcome,
+  programVerdict,
+  wasObserved,
 } from '../src/domain/programs/program-impact';
 import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import { joinTexts, type Text } from '../src/domain/text';
@@ -19,7 +21,15 @@ import { runningNote } from './rail/rail';
 import { reportBar } from './report-bar';
 import type { Scene } from './scene';
 
-const LEVELS = { gone: 'error', back: 'ok', unaffected: 'ok', idle: undefined } as const;
+const LEVELS = { failed: 'error', unknown: 'warning', survived: 'ok' } as const;
+
+/** What to change in a program, with the lines to copy. */
+export const adviceParagraphs = ({ what, code }: Advice): VNode[] => [
+  el('p', {}, localize(what)),
+  ...code.map(({ library, line }) =>
+    el('p', { class: 'cure' }, el('span', { class: 'dim' }, library), el('code', { class: 'mono' }, line)),
+  ),
+];
 
 /** What an event meant for the user's programs; shown instead of the diagram. */
 export function programsReport(report: ProgramsReport, scene: Scene): VNode {
@@ -43,7 +53,7 @@ export function programsReport(report: ProgramsReport, scene: Scene): VNode {
         'section',
         { 'aria-labelledby': 'advice-title' },
         heading('advice-title', t('Recommendations'), undefined),
-        ...advice.map((one) => el('p', {}, localize(one))),
+        ...advice.flatMap(adviceParagraphs),
       ),
   );
 }
@@ -59,7 +69,10 @@ export function programsTable(programs: readonly ProgramImpact[]): VNode {
       : table(
           t('Your programs'),
           PROGRAM_COLUMNS.map(localize),
-          programs.map((program) => ({ level: LEVELS[program.outcome], cells: programRow(program) })),
+          programs.map((program) => ({
+            level: wasObserved(program) ? LEVELS[programVerdict(program)] : undefined,
+            cells: programRow(program),
+          })),
         ),
   );
 }

@@ -1,6 +1,7 @@
 import { baselineFor } from '../domain/drill/compare-drills';
 import { type DrillReport, drillOutcome, longestWait } from '../domain/drill/drill-result';
 import type { DrillPlan } from '../domain/drill/plan-drill';
+import { hasTrouble } from '../domain/programs/program-impact';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
 import { eventsSince, MOST_ENTRIES } from '../domain/timeline/timeline';
@@ -27,18 +28,21 @@ export const bystanderWarnings = (monitor: Application['monitor'], victim: NodeS
 export async function runDrill(
   app: Application,
   topology: TopologySnapshot,
-  { victim, fault }: DrillPlan,
+  { victim, fault, holdMs }: DrillPlan,
   work: DrillWork,
 ): Promise<DrillReport> {
   const { monitor, timeline } = app;
   const doing = text('Failure drill on {0}', victim.name);
   const result = await runOperation(app, topology, { doing }, work, (own) =>
-    drill(monitor, topology.id, victim.id, fault, own),
+    drill(monitor, topology.id, victim.id, fault, own, holdMs),
   );
   const observed = eventsSince(timeline.latest(topology.id, MOST_EVENTS), result.at);
   const events = [...result.events, ...observed].sort((a, b) => a.afterMs - b.afterMs).slice(0, MOST_EVENTS);
   const report = { ...result, events };
-  const hurt = longestWait(result.felt) > 0 || result.felt.some(({ lost }) => lost !== 0);
+  const hurt =
+    longestWait(result.felt) > 0 ||
+    result.felt.some(({ lost }) => lost !== 0) ||
+    hasTrouble(result.programs ?? []);
   timeline.note(topology.id, {
     severity: hurt ? 'warning' : 'good',
     what: drillOutcome(result),

@@ -1,7 +1,12 @@
 import { errorMessage, Failure } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import { outageOf } from '../domain/outage';
-import { type ProgramsReport, programsOutcome } from '../domain/programs/program-impact';
+import {
+  hasTrouble,
+  type ProgramsReport,
+  programsOutcome,
+  wasObserved,
+} from '../domain/programs/program-impact';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
 import { observedRole } from '../domain/topology';
@@ -51,9 +56,9 @@ export async function observingPrograms<T>(
 /** Adds a report to the timeline, unless no program was working. */
 function record({ timeline }: Application, { id }: TopologySnapshot, report: ProgramsReport): void {
   const { programs, cause } = report;
-  if (programs.every(({ outcome }) => outcome === 'idle')) return;
+  if (!programs.some(wasObserved)) return;
   timeline.note(id, {
-    severity: programs.some(({ outcome }) => outcome === 'gone') ? 'warning' : 'good',
+    severity: hasTrouble(programs) ? 'warning' : 'good',
     what: text('{0}: {1}', cause, programsOutcome(programs)),
     nodes: [],
     programs: report,

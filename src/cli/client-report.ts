@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { programAdvice } from '../domain/programs/program-advice';
+import { codeLines, programAdvice } from '../domain/programs/program-advice';
 import {
   PROGRAM_COLUMNS,
   type ProgramImpact,
@@ -11,6 +11,7 @@ import type { Shape } from '../domain/spec';
 import type { Text } from '../domain/text';
 import type { Invocation } from './invocation';
 import { say, table } from './output';
+import { plainPrograms } from './plain-programs';
 
 export interface ReportOptions {
   /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */
@@ -35,7 +36,7 @@ export function reporting(
   return {
     operation: wanted.watchClients ? { ...operation, onPrograms } : operation,
     print: (data: object, lines: readonly Text[]) =>
-      out.result({ ...data, programs }, [
+      out.result({ ...data, programs: programs && plainPrograms(programs, shape) }, [
         ...lines.map(say),
         ...(programs ? programLines(programs, shape) : []),
       ]),
@@ -45,14 +46,17 @@ export function reporting(
 export function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
   const outcome = say(programsOutcome(programs));
   if (programs.length === 0) return [outcome];
-  const rows = programs.map((one) =>
-    programRow(one).map((cell) => (typeof cell === 'string' ? cell : say(cell))),
-  );
-  return [
-    '',
-    ...table(PROGRAM_COLUMNS.map(say), rows),
-    '',
-    outcome,
-    ...programAdvice(programs, shape).map(say),
-  ];
+  return ['', ...programTable(programs), '', outcome, ...adviceLines(programs, shape)];
 }
+
+export const programTable = (programs: readonly ProgramImpact[]): string[] =>
+  table(
+    PROGRAM_COLUMNS.map(say),
+    programs.map((one) => programRow(one).map((cell) => (typeof cell === 'string' ? cell : say(cell)))),
+  );
+
+export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  programAdvice(programs, shape).flatMap((advice) => [
+    say(advice.what),
+    ...codeLines(advice).map((line) => `    ${line}`),
+  ]);

@@ -1,17 +1,29 @@
 import { type DrillReport, drillOutcome, longestWait, lostWrites } from '../domain/drill/drill-result';
 import { exactDuration, formatCount } from '../domain/format';
+import {
+  identityFacts,
+  type ProgramImpact,
+  programSummary,
+  programVerdict,
+  wasObserved,
+} from '../domain/programs/program-impact';
+import { joinTexts } from '../domain/text';
 import { say } from './output';
+import { programLabel } from './plain-programs';
 
-interface Limits {
-  /** The longest that clients may have to wait, ms. */
+export interface Limits {
+  /** The longest that the user's programs may be interrupted, ms. If set, they must also survive. */
+  readonly maxProgramOutage?: number;
+  /** The longest that the test clients may have to wait, ms. */
   readonly maxOutage?: number;
-  /** How many acknowledged writes may be lost. */
+  /** How many of their acknowledged writes may be lost. */
   readonly maxLost?: number;
 }
 
 /** What a drill had to prove. */
-interface Expectation {
+export interface Expectation {
   readonly what: string;
+  readonly of?: 'test clients' | 'program';
   /** How it was instead; undefined if it was as expected. */
   readonly failure?: string | undefined;
 }
@@ -19,7 +31,10 @@ interface Expectation {
 export { lostWrites };
 
 /** Judges a drill. A topology that does not recover is never as expected. */
-export function expectationsOf(report: DrillReport, { maxOutage, maxLost }: Limits): Expectation[] {
+export function expectationsOf(
+  report: DrillReport,
+  { maxOutage, maxLost, maxProgramOutage }: Limits,
+): Expectation[] {
   const outage = longestWait(report.felt);
   const lost = lostWrites(report);
   return [
@@ -29,6 +44,7 @@ export function expectationsOf(report: DrillReport, { maxOutage, maxLost }: Limi
       : [
           {
             what: `Clients wait for ${exactDuration(maxOutage)} at most`,
+            of: 'test clients' as const,
             failure: outage > maxOutage ? `they waited for ${exactDuration(outage)}` : undefined,
           },
         ]),
@@ -37,6 +53,7 @@ export function expectationsOf(report: DrillReport, { maxOutage, maxLost }: Limi
       : [
           {
             what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
+            of: 'test clients' as const,
             failure:
               lost === undefined
                 ? 'it could not be determined how many were lost'
@@ -45,27 +62,78 @@ export function expectationsOf(report: DrillReport, { maxOutage, maxLost }: Limi
                   : undefined,
           },
         ]),
+    ...(maxProgramOutage === undefined ? [] : programExpectations(report, maxProgramOutage)),
   ];
 }
 
-/** The drill as a test suite, for the test reports of CI systems. */
+/** What is not known to have gone well is not as expected. A connection that was idle proves nothing either way. */
+function programExpectations({ programs = [] }: DrillReport, limitMs: number): Expectation[] {
+  const judged = programs.filter(wasObserved);
+  if (judged.length === 0)
+    return [
+      {
+        what: 'A program of yours survives',
+        of: 'program',
+        failure: 'none was working with the topology before the fault',
+      },
+    ];
+  return judged.map((program) => ({
+    what: survives(program, programs),
+    of: 'program',
+    failure:
+      programVerdict(program) !== 'survived'
+        ? say(programSummary(program))
+        : program.silentMs > limitMs
+          ? `it was interrupted for ${exactDuration(program.silentMs)}; the limit is ${exactDuration(limitMs)}`
+          : undefined,
+  }));
+}
+
+/** CI systems merge test cases of the same name. */
+function survives(program: ProgramImpact, all: readonly ProgramImpact[]): string {
+  const label = programLabel(program);
+  const isAmbiguous = all.some((other) => other !== program && programLabel(other) === label);
+  const facts = joinTexts(identityFacts(program), ', ');
+  return isAmbiguous && facts ? `${label} (${say(facts)}) survives` : `${label} survives`;
+}
+
+/**
+ * The drill as a test suite, for the test reports of CI systems. Every program has a case. One that was not expected to
+ * survive must neither fail the suite nor look as if it had, so it is skipped if it did not.
+ */
 export function junitReport(
   topology: string,
   report: DrillReport,
   expectations: readonly Expectation[],
 ): string {
-  const failures = expectations.filter(({ failure }) => failure !== undefined).length;
+  const { programs = [] } = report;
+  const others = programs
+    .map((program) => ({
+      what: survives(program, programs),
+      skipped: programVerdict(program) === 'survived' ? undefined : say(programSummary(program)),
+    }))
+    .filter(({ what }) => !expectations.some((one) => one.what === what));
+  const cases: readonly (Expectation & { readonly skipped?: string | undefined })[] = [
+    ...expectations,
+    ...others,
+  ];
+  const failures = cases.filter(({ failure }) => failure !== undefined).length;
+  const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
   const seconds = (report.lastedMs / 1000).toFixed(3);
   const name = `Failure drill on ${topology}`;
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites tests="${expectations.length}" failures="${failures}">`,
-    `  <testsuite name="${xml(name)}" tests="${expectations.length}" failures="${failures}" errors="0" skipped="0" time="${seconds}" timestamp="${new Date(report.at).toISOString().slice(0, 19)}">`,
-    ...expectations.flatMap(({ what, failure }) => {
+    `<testsuites tests="${cases.length}" failures="${failures}">`,
+    `  <testsuite name="${xml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(report.at).toISOString().slice(0, 19)}">`,
+    ...cases.flatMap(({ what, failure, skipped }) => {
       const test = `    <testcase classname="${xml(name)}" name="${xml(what)}" time="${seconds}"`;
-      return failure === undefined
-        ? [`${test}/>`]
-        : [`${test}>`, `      <failure message="${xml(failure)}"/>`, '    </testcase>'];
+      const message = failure ?? skipped;
+      if (message === undefined) return [`${test}/>`];
+      return [
+        `${test}>`,
+        `      <${failure === undefined ? 'skipped' : 'failure'} message="${xml(message)}"/>`,
+        '    </testcase>',
+      ];
     }),
     `    <system-out>${xml(say(drillOutcome(report)))}</system-out>`,
     '  </testsuite>',

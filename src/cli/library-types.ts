@@ -100,7 +100,7 @@ export interface TestTopology extends AsyncDisposable {
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;
   /** Changes its size, settings or image while clients keep working. Another image is rolled out node by node. */
   apply(changes: TopologyChanges, options?: ChangeOptions): Promise<ApplyResult>;
-  /** Breaks a node while clients write, undoes the fault, and reports what the clients noticed. */
+  /** Breaks a node, undoes the fault, and reports what your programs and the drill's test clients went through. */
   drill(request?: DrillRequest): Promise<DrillResult>;
   /**
    * The last lines of a node's log, 1,000 by default, without secrets. Without `node`, those of all nodes, each line
@@ -196,6 +196,11 @@ export interface DrillRequest {
     | 'save-error'
     | 'flaky'
     | 'machine';
+  /**
+   * How long your programs get to move to the new master before the fault is undone, ms; 20,000 if omitted, 600,000 at
+   * most.
+   */
+  readonly holdMs?: number;
 }
 
 export interface DrillResult {
@@ -203,11 +208,45 @@ export interface DrillResult {
   readonly outcome: string;
   /** Whether the topology was ready again afterwards. */
   readonly recovered: boolean;
+  /** Of the drill's test clients. */
   readonly longestOutageMs: number;
-  /** How many acknowledged writes were lost; undefined if that could not be determined. */
+  /** How many acknowledged writes of the test clients were lost; undefined if that could not be determined. */
   readonly lostWrites: number | undefined;
+  /** Your programs that were connected, those that fared worst first. */
+  readonly programs: readonly ProgramResult[];
   /** Where the drill differed from what was asked for. */
   readonly notes: readonly string[];
   /** The whole report, as Markdown. */
   readonly report: string;
+}
+
+/** What a drill meant for the connections that have the same name, library, user and address. */
+export interface ProgramResult {
+  /** As set with CLIENT SETNAME; may be empty. */
+  readonly name: string;
+  /** For display: the name, or the best there is. */
+  readonly label: string;
+  /** With its version; empty if the server or the library does not tell. */
+  readonly library: string;
+  /** `failed`: it did not come back, hung, or lost writes. */
+  readonly verdict: 'survived' | 'failed' | 'unknown';
+  /** What happened, in a few words. */
+  readonly summary: string;
+  /** `idle`: it sent too little for an interruption to show. */
+  readonly outcome: 'unaffected' | 'back' | 'gone' | 'idle';
+  /** The longest time in which the current master did not serve it without errors. */
+  readonly silentMs: number;
+  /** Whether it stayed with the old master until the fault was undone. */
+  readonly hung: boolean;
+  /** Writes that a replaced master acknowledged and then dropped; undefined if unknown. */
+  readonly lostWrites: number | undefined;
+  /** Further dropped writes that may have been acknowledged to it. */
+  readonly possiblyLostWrites: number;
+  /** Errors such as READONLY and NOSCRIPT. Servers count them for all clients together. */
+  readonly refusals: readonly { readonly node: string; readonly code: string; readonly times: number }[];
+  /** What to change, with a line to copy for each library that it may be using. */
+  readonly advice: readonly {
+    readonly what: string;
+    readonly code: readonly { readonly library: string; readonly line: string }[];
+  }[];
 }

@@ -4,6 +4,7 @@ import { type DrillReport, drillOutcome, longestWait } from '../domain/drill/dri
 import { lostWrites } from './drill-expectations';
 import type { DrillResult } from './library-types';
 import { say } from './output';
+import { plainPrograms } from './plain-programs';
 
 /** A drill's result for other programs. */
 export const plainDrill = (topology: string, report: DrillReport): DrillResult => ({
@@ -11,6 +12,7 @@ export const plainDrill = (topology: string, report: DrillReport): DrillResult =
   recovered: report.trouble === undefined,
   longestOutageMs: longestWait(report.felt),
   lostWrites: lostWrites(report),
+  programs: plainPrograms(report.programs ?? [], report.shape),
   notes: (report.remarks ?? []).map(say),
   report: markdownText(drillDocument(topology, report), say),
 });

@@ -1,17 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { USUAL_HOLD_MS } from '../domain/drill/hold';
 import { errorMessage } from '../domain/failure';
 import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
 import { parseInfo } from '../domain/parse/info';
-import { type ProgramImpact, programImpacts, programName } from '../domain/programs/program-impact';
-import { type Look, ProgramLog } from '../domain/programs/program-log';
+import { type Held, type Period, programImpacts, strandedPrograms } from '../domain/programs/judge-programs';
+import type { Look } from '../domain/programs/look';
+import { type ProgramImpact, programName, wasObserved } from '../domain/programs/program-impact';
+import { type ProgramIdentity, ProgramLog } from '../domain/programs/program-log';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
 import { topologyStructure } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import type { NodeConnection } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
-import { overNetwork } from '../redis/dial';
+import { overNetwork, type Target } from '../redis/dial';
 import { ServerError } from '../redis/reply';
+import { ReplacedMasters } from './programs/replaced-masters';
+import { ScriptCallers } from './programs/script-callers';
 
 /** Time between two looks at a node, ms. */
 const EVERY_MS = 250;
@@ -28,12 +33,6 @@ const AWAY_MS = 1000;
 /** Programs count as back when none has been away for this long. ms */
 const CALM_MS = 2000;
 
-/**
- * How long programs have to come back, ms. Most libraries try at least every 2 s; Lettuce doubles its pauses, so that
- * after an outage of 10 s it may take 16 s longer.
- */
-const BACK_MS = 20_000;
-
 /** How long a node may take to answer, ms. */
 const ANSWER_MS = 1000;
 
@@ -47,6 +46,7 @@ const QUESTIONS = [
   ['CLIENT', 'LIST'],
   ['INFO', 'commandstats'],
   ['INFO', 'errorstats'],
+  ['INFO', 'replication'],
 ];
 
 /**
@@ -54,16 +54,24 @@ const QUESTIONS = [
  * @returns the answer, and how long the server usually takes to list its clients, by its own account
  * @throws NoRoute, NoReply, ServerError
  */
-async function lookAt(connection: NodeConnection, node: string): Promise<{ look: Look; tookMs: number }> {
+async function lookAt(
+  connection: NodeConnection,
+  node: string,
+): Promise<{ look: Omit<Look, 'lackingScripts'>; tookMs: number }> {
+  const askedAt = Date.now();
   const replies = await connection.batch(QUESTIONS, ANSWER_MS);
   for (const reply of replies) if (reply instanceof ServerError) throw reply;
-  const [clients = '', commands = '', errors = ''] = replies.map(String);
+  const [clients = '', commands = '', errors = '', replication = ''] = replies.map(String);
+  const role = parseInfo(replication);
   const stats = parseInfo(commands);
   const listing = stats.get('cmdstat_client|list') ?? '';
   return {
     look: {
       node,
+      askedAt,
       at: Date.now(),
+      isMaster: role.get('role') === 'master',
+      replicationId: role.get('master_replid') ?? node,
       clients: parseClientList(clients),
       commands: commandCounts(stats),
       refusals: refusalCounts(parseInfo(errors)),
@@ -92,7 +100,12 @@ export class ProgramObserver {
   readonly #throughContainers: boolean;
   readonly #slotsMove: boolean;
   readonly #connections = new Connections();
-  readonly #log = new ProgramLog();
+  readonly #log: ProgramLog;
+  readonly #replaced: ReplacedMasters;
+  /** By node id. */
+  readonly #scripts = new Map<string, ScriptCallers>();
+  #held: readonly Held[] = [];
+  #isStopped = false;
   /** Node ids with the time until which they are left alone (performance.now()). */
   readonly #resting = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
@@ -107,6 +120,8 @@ export class ProgramObserver {
     this.#topologyId = topologyId;
     this.#throughContainers = throughContainers;
     this.#slotsMove = slotsMove;
+    this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel');
+    this.#replaced = new ReplacedMasters(this.#log.succession, monitor.log);
   }
 
   /** Resolves after the first look, which shows who is connected. Nodes that do not respond are not waited for. */
@@ -126,9 +141,61 @@ export class ProgramObserver {
 
   /** What happened to the programs since an event (ms since 1970). */
   since(at: number, goneAfterMs?: number): ProgramImpact[] {
-    const shardOf = (node: string) => (this.#slotsMove ? 0 : (this.#shards.get(node) ?? 0));
-    const period = { at, until: Date.now(), shardOf, ...(goneAfterMs !== undefined && { goneAfterMs }) };
-    return programImpacts(this.#log.records, period);
+    const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
+    return programImpacts(this.#log.records, this.#replaced.dropped, period);
+  }
+
+  /**
+   * To be called right before masters fall silent. When they continue, they first execute what has been waiting for them,
+   * and only a connection that was following their commands before can see whose writes those are.
+   */
+  async expectSilence(masters: readonly NodeSnapshot[]): Promise<void> {
+    const used = masters.filter(({ name }) =>
+      this.#log.records.some(({ connections }) => connections.has(name)),
+    );
+    await Promise.all(
+      used.map(async ({ id, name }) => {
+        const target = this.#monitor.targetTo(id);
+        if (!target) return;
+        // A connection over the network would not outlast its disconnection.
+        const { address: _, published: __, ...inside } = target;
+        await this.#replaced.follow(
+          name,
+          this.#connectionTo(id, target),
+          this.#throughContainers ? target : inside,
+        );
+      }),
+    );
+  }
+
+  /** The names of the nodes that have served programs, the one that did so for longest first. */
+  nodesInUse(): string[] {
+    const times = new Map<string, number>();
+    for (const { node, from, to } of this.#log.records.flatMap(({ served }) => served))
+      times.set(node, (times.get(node) ?? 0) + to - from);
+    return [...times].sort(([, a], [, b]) => b - a).map(([node]) => node);
+  }
+
+  /** The programs that used a master before an event (ms since 1970), and have not moved to another node yet. */
+  stranded(at: number, node: string): ProgramIdentity[] {
+    const period = this.#period(at);
+    return strandedPrograms(this.#log.records, period, { node, until: period.until }).map(
+      ({ program }) => program,
+    );
+  }
+
+  /** To be called right before a fault is undone. @param held the masters from which programs have had time to move */
+  faultEnds(held: readonly string[]): void {
+    this.#replaced.spareTrueMasters();
+    const until = Date.now();
+    this.#held = held
+      .filter((node) => this.#log.succession.replacedAt(node) !== undefined)
+      .map((node) => ({ node, until }));
+  }
+
+  /** Like {@link since}, for an observation that has ended. @param lossy as in {@link Period} */
+  between(at: number, until: number, lossy: readonly string[]): ProgramImpact[] {
+    return programImpacts(this.#log.records, this.#replaced.dropped, { ...this.#period(at), until, lossy });
   }
 
   /**
@@ -136,16 +203,18 @@ export class ProgramObserver {
    * program that was served a moment ago may have been served by a master that has just become a replica, so this takes a
    * moment at least. Canceling ends the wait.
    * @param report is told who is still missing
+   * @param limitMs how long they have
    * @returns what happened to the programs
    */
   async settled(
     at: number,
     signal: AbortSignal,
     report: (line: Text) => void = () => {},
+    limitMs = USUAL_HOLD_MS,
   ): Promise<ProgramImpact[]> {
     const begun = Date.now();
-    const isWorth = this.since(at).some(({ outcome }) => outcome !== 'idle');
-    while (isWorth && Date.now() - begun < BACK_MS && !signal.aborted) {
+    const isWorth = this.since(at).some(wasObserved);
+    while (isWorth && Date.now() - begun < Math.max(limitMs, CALM_MS * 2) && !signal.aborted) {
       await sleep(EVERY_MS);
       const away = this.since(at, AWAY_MS).filter(({ outcome }) => outcome === 'gone');
       const names = joinTexts(away.map(programName), ', ');
@@ -163,13 +232,26 @@ export class ProgramObserver {
   stop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#isStopped = true;
     this.#connections.closeAll();
+    this.#replaced.close();
+    for (const scripts of this.#scripts.values()) scripts.close();
+  }
+
+  #period(at: number): Period {
+    const shardOf = (node: string) => (this.#slotsMove ? 0 : (this.#shards.get(node) ?? 0));
+    return { at, until: Date.now(), shardOf, held: this.#held };
+  }
+
+  #connectionTo(id: string, target: Target): NodeConnection {
+    return this.#connections.to(id, this.#throughContainers ? target : overNetwork(target));
   }
 
   async #round(): Promise<void> {
     this.#timer = setTimeout(() => void this.#round(), EVERY_MS);
     const now = performance.now();
     const nodes = this.#monitor.store.get(this.#topologyId)?.nodes ?? [];
+    for (const { name, container } of nodes) if (container.state !== 'running') this.#log.away(name);
     const due = nodes.filter(
       ({ id, intended, container }) =>
         intended !== 'sentinel' && container.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
@@ -185,11 +267,17 @@ export class ProgramObserver {
     this.#resting.set(id, Number.POSITIVE_INFINITY);
     let restMs = 0;
     try {
-      const connection = this.#connections.to(id, this.#throughContainers ? target : overNetwork(target));
-      const { look, tookMs } = await lookAt(connection, name);
-      this.#log.add(look);
+      const connection = this.#connectionTo(id, target);
+      const { look: seen, tookMs } = await lookAt(connection, name);
+      if (this.#isStopped) return;
+      const scripts = this.#scripts.get(id) ?? new ScriptCallers(this.#monitor.log);
+      this.#scripts.set(id, scripts);
+      const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
+      const look = { ...seen, lackingScripts };
+      await this.#replaced.add(look, this.#log.add(look), connection, target);
       restMs = tookMs / MOST_SHARE;
     } catch (error) {
+      if (this.#isStopped) return;
       // Expected during a failure, and part of what is observed.
       this.#log.away(name);
       this.#monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);

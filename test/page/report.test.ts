@@ -3,7 +3,15 @@ import { loadAxe, violations } from './axe';
 import { type Opened, pages } from './open-page';
 import { button, calls, rail, report } from './parts';
 import { cluster } from './snapshots/cluster';
-import { clusterDrill, drilled, drills, programs, sentinelDrill, watched } from './snapshots/drill';
+import {
+  clusterDrill,
+  drilled,
+  drills,
+  hungProgram,
+  programs,
+  sentinelDrill,
+  watched,
+} from './snapshots/drill';
 import { withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { stopped } from './snapshots/states';
@@ -207,6 +215,7 @@ test('it tells which of your programs came back, and what usually helps the othe
       '1 · ioredis 6.0.0 · from 172.30.4.1',
       '47 per second',
       '21 s',
+      '0',
       'not back after 21 s: sessions-6379 refuses its commands (READONLY)',
       '735 × READONLY by sessions-6379',
     ],
@@ -215,6 +224,7 @@ test('it tells which of your programs came back, and what usually helps the othe
       '4 · node-redis 6.3.1 · as app · from 172.30.4.1',
       '1,210 per second',
       '6.4 s',
+      '0',
       'back on sessions-6380',
       '',
     ],
@@ -228,6 +238,23 @@ test('it tells which of your programs came back, and what usually helps the othe
   expect(await o.offences()).toEqual([]);
   await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs: [] })] });
   await expect.poll(() => report(o).textContent()).toContain('None of your programs was connected.');
+  await o.close();
+});
+
+test('writes that your program lost are the headline, with a line to copy; the test clients are named as such', async () => {
+  const o = await open();
+  await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs: [hungProgram] })] });
+  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  expect(await verdict(o)).toBe('shop lost 371 acknowledged writes. shop hung until the fault was undone.');
+  expect(await report(o).locator('tbody th').allTextContents()).toEqual(['✖errorshop']);
+  await report(o).locator('.cure code').click();
+  expect(await o.page.evaluate(() => getSelection()?.toString())).toBe('failoverDetector: true');
+  const words = await report(o).textContent();
+  expect(words).toContain(
+    'The test clients of the drill could not write for 6.2 s, and kept all their own writes.',
+  );
+  expect(words).not.toContain('nothing was lost');
+  expect(await o.offences()).toEqual([]);
   await o.close();
 });
 

@@ -10,7 +10,15 @@ import { cutOffTexts } from './cut-off';
 import { pages } from './open-page';
 import { deck, shape } from './parts';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
-import { clusterDrill, connected, drilled, drills, programs, sentinelDrill } from './snapshots/drill';
+import {
+  clusterDrill,
+  connected,
+  drilled,
+  drills,
+  hungProgram,
+  programs,
+  sentinelDrill,
+} from './snapshots/drill';
 import { crowdedSlot, lookAtHeat } from './snapshots/heat';
 import { fiveMinutes } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
@@ -23,7 +31,7 @@ import { THEMES } from './themes';
 const { open } = pages();
 
 /** A report that names programs, too. */
-const withPrograms: DrillReport = { ...sentinelDrill, programs };
+const withPrograms: DrillReport = { ...sentinelDrill, programs: [hungProgram, ...programs] };
 
 /** As long as a topology's name may be. */
 const LONG = 'orders-of-customers-in-the-north-and-their-payments-2026-eu';

@@ -1,4 +1,5 @@
 import type { DrillReport } from '../../domain/drill/drill-result';
+import { checkedHold } from '../../domain/drill/hold';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { Application } from '../application';
@@ -12,16 +13,18 @@ export interface DrillRequest {
   readonly node?: string | undefined;
   /** `kill` if omitted. */
   readonly fault?: string | undefined;
+  /** How long the user's programs get to come back, ms. */
+  readonly holdMs?: number | undefined;
 }
 
 /** Plans a failure drill. @throws Failure */
 export async function proposeDrill(
   app: Application,
   topology: TopologySnapshot,
-  { node, fault = 'kill' }: DrillRequest,
+  { node, fault = 'kill', holdMs }: DrillRequest,
 ): Promise<Proposal<DrillReport>> {
   const victim = selectNode(topology, node);
-  const plan = await planPossibleDrill(app.monitor, topology, victim, faultNamed(fault));
+  const plan = await planPossibleDrill(app.monitor, topology, victim, faultNamed(fault), checkedHold(holdMs));
   return {
     title: text('Start a failure drill on {0}? Everyone who uses it will be affected.', topology.name),
     remarks: [...bystanderWarnings(app.monitor, victim), plan.rescue.expect],

@@ -1,8 +1,14 @@
 import type { Check } from '../../domain/checks';
 import { compareDrills } from '../../domain/drill/compare-drills';
-import { type ClientImpact, type DrillReport, drillOutcome, lessons } from '../../domain/drill/drill-result';
+import {
+  type ClientImpact,
+  type DrillReport,
+  drillOutcome,
+  hadPrograms,
+  lessons,
+} from '../../domain/drill/drill-result';
 import { formatCount, formatDuration } from '../../domain/format';
-import { programAdvice } from '../../domain/programs/program-advice';
+import { type Advice, codeLines, programAdvice } from '../../domain/programs/program-advice';
 import {
   NO_PROGRAMS,
   PROGRAM_COLUMNS,
@@ -13,25 +19,25 @@ import {
   programsOutcome,
 } from '../../domain/programs/program-impact';
 import { type Text, text } from '../../domain/text';
-import { type Cell, type Document, note, type Section, stamp } from './document';
+import { type Cell, type Document, note, type Section, type SectionPart, stamp } from './document';
 
 /**
  * Reports a drill: how clients were affected, what they were told, what happened meanwhile, and the lessons from it.
  */
 export function drillDocument(topologyName: string, report: DrillReport): Document {
   const { felt, trouble, at, lastedMs, events, programs, shape } = report;
-  const learnt = [...lessons(report), ...programAdvice(programs ?? [], shape)];
+  const learnt = [...programAdvice(programs ?? [], shape).flatMap(adviceParts), ...lessons(report).map(note)];
   const sections: (Section | false)[] = [
     programs !== undefined && programsSection(programs),
     {
-      title: text('Impact on clients'),
+      title: hadPrograms(report) ? text('Test clients of the drill') : text('Impact on clients'),
       parts: [{ kind: 'table', head: IMPACT_COLUMNS, rows: felt.flatMap(impactRows) }],
     },
     felt.some(({ refusals }) => refusals.length > 0) && {
       title: text('Errors returned to clients'),
       parts: [{ kind: 'table', head: TOLD, rows: felt.flatMap(toldRows) }],
     },
-    learnt.length > 0 && { title: text('Recommendations'), parts: learnt.map(note) },
+    learnt.length > 0 && { title: text('Recommendations'), parts: learnt },
     events.length > 0 && {
       title: text('Events during the drill'),
       parts: [
@@ -84,11 +90,16 @@ export function programsDocument(
     lead: [programsOutcome(programs), text('{0}, {1}', cause, stamp(at))],
     sections: [
       programsSection(programs),
-      ...(advice.length > 0 ? [{ title: text('Recommendations'), parts: advice.map(note) }] : []),
+      ...(advice.length > 0 ? [{ title: text('Recommendations'), parts: advice.flatMap(adviceParts) }] : []),
       { title: text('How it was measured'), parts: [note(PROGRAMS_METHOD)] },
     ],
   };
 }
+
+const adviceParts = (advice: Advice): SectionPart[] => [
+  note(advice.what),
+  { kind: 'commands', lines: codeLines(advice) },
+];
 
 const programsSection = (programs: readonly ProgramImpact[]): Section => ({
   title: text('Your programs'),

@@ -29,7 +29,10 @@ export const drillTool: AssistantTool = changingTool(
   ({ topology }) => text('Failure drill on {0}', topology),
   async (app, input, open) => {
     const topology = await open(input.topology);
-    const proposal = await proposeDrill(app, topology, input);
+    const proposal = await proposeDrill(app, topology, {
+      ...input,
+      holdMs: input.holdSeconds === undefined ? undefined : input.holdSeconds * 1000,
+    });
     return {
       question: proposal,
       async run({ operation, translate }) {

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { LONGEST_HOLD_MS, USUAL_HOLD_MS } from '../../domain/drill/hold';
 import { Failure } from '../../domain/failure';
 import { NEWEST_REDIS } from '../../domain/official-images';
 import { text } from '../../domain/text';
@@ -79,6 +80,10 @@ export const TOOL_INPUTS = {
         'flaky: it is disconnected for one second in every four; where disconnect is possible.',
         'machine: like freeze, for all nodes on the same machine of a Docker Swarm.',
       ].join(' '),
+    ),
+    holdSeconds: optional(
+      z.number().check(z.gte(0), z.lte(LONGEST_HOLD_MS / 1000)),
+      `How long the user's connected programs get to move to the new master before the fault is undone; default ${USUAL_HOLD_MS / 1000}.`,
     ),
   }),
   reshard: z.object({

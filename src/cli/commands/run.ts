@@ -1,26 +1,33 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { demandReachable } from '../../app/access';
+import { FAULT_NAMES } from '../../app/fault-names';
 import { proposeCreation, swarmWarnings, type UpRequest } from '../../app/proposals/topology';
 import { prepareSeed } from '../../app/seed';
 import { createTemporary } from '../../app/temporary-topology';
 import { NAT_MAP_VARIABLE } from '../../domain/connection-code/connection-info';
 import { throwIfCancelled } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
-import { type Invocation, perform } from '../invocation';
+import { type VerdictOptions, withVerdictOptions } from '../drill-verdict';
+import { FAILED, type Invocation, OK, perform } from '../invocation';
 import { DRY_RUN, example } from '../options';
 import { say } from '../output';
 import { showPlans } from '../plans';
+import { drillProgram } from '../run-drill';
 import { runProgram } from '../run-program';
 import { requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
 import { randomName } from '../topology-fields';
 
-interface RunOptions extends SpecOptions {
+interface RunOptions extends SpecOptions, VerdictOptions {
+  /** The fault. */
+  readonly drill?: string;
   readonly file?: string;
   readonly keepOnFailure?: true;
 }
 
+const DRILL_OPTIONS = ['maxProgramOutage', 'hold', 'maxOutage', 'maxLost', 'junit', 'markdown'] as const;
+
 export function addCommands(program: Command): void {
-  withSpecOptions(program.command('run'))
+  const runCommand = withSpecOptions(program.command('run'))
     .description('run a program with a topology of its own, which is removed afterwards')
     .argument('<program...>', 'the program and its arguments, after --')
     .option(
@@ -31,15 +38,28 @@ export function addCommands(program: Command): void {
       '--keep-on-failure',
       'keep the topology, with its data and logs, if the program fails or times out',
     )
+    .addOption(
+      new Option(
+        '--drill <fault>',
+        'once the program works, break its master in this way; then stop it, and fail unless it has survived',
+      ).choices(FAULT_NAMES),
+    );
+  withVerdictOptions(runCommand)
     .option(...DRY_RUN)
     .addHelpText(
       'after',
       `
 The program finds the topology through REDIS_URL, REDIS_HOST, REDIS_PORT, and REDIS_SENTINELS and
-REDIS_SENTINEL_MASTER or REDIS_CLUSTER_NODES. Its exit code becomes that of this command.
-${example('run --shape sentinel --image redis:8 -- npm test')}`,
+REDIS_SENTINEL_MASTER or REDIS_CLUSTER_NODES. Its exit code becomes that of this command; with --drill, the verdict does.
+${example('run --shape sentinel --image redis:8 -- npm test')}
+  $ redis-topology-lab run --shape sentinel --drill freeze --max-program-outage 15s -- node server.js`,
     )
     .action((words: string[], options: RunOptions, command: Command) => {
+      const ofDrill = DRILL_OPTIONS.find((name) => options[name] !== undefined);
+      if (ofDrill && options.drill === undefined) {
+        const flag = command.options.find((option) => option.attributeName() === ofDrill)?.long;
+        command.error(`error: option '${flag}' needs '--drill <fault>'`);
+      }
       const work = async (invocation: Invocation): Promise<unknown> => {
         const { file } = options;
         const name = randomName('run');
@@ -53,13 +73,16 @@ ${example('run --shape sentinel --image redis:8 -- npm test')}`,
     });
 }
 
-/** @returns the program's exit code @throws Failure, Cancelled */
+/** @returns the program's exit code, or that of the drill's verdict @throws Failure, Cancelled */
 async function run(
-  { app, out, operation, deadline }: Invocation,
+  invocation: Invocation,
   { spec, password, seed }: UpRequest,
-  [program = '', ...args]: readonly string[],
-  { port, keepOnFailure }: RunOptions,
+  words: readonly string[],
+  options: RunOptions,
 ): Promise<number> {
+  const { app, out, operation, deadline } = invocation;
+  const { port, keepOnFailure, drill } = options;
+  const [program = '', ...args] = words;
   await demandReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
   const topology = await createTemporary(
@@ -79,7 +102,12 @@ async function run(
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
-    code = await runProgram(program, args, topology.access.variables, deadline);
+    if (drill === undefined) code = await runProgram(program, args, topology.access.variables, deadline);
+    else {
+      // A program that ends before the drill has failed too.
+      code = FAILED;
+      if (await drillProgram(invocation, topology, words, drill, options)) code = OK;
+    }
     return code;
   } finally {
     // A program that was interrupted has not failed.

@@ -1,6 +1,14 @@
 import { formatCount, formatDuration } from '../format';
+import { programsOutcome } from '../programs/program-impact';
 import { type Text, text } from '../text';
-import { type DrillResult, failedWrites, faultDone, longestWait, lostWrites } from './drill-result';
+import {
+  type DrillResult,
+  failedWrites,
+  faultDone,
+  hadPrograms,
+  longestWait,
+  lostWrites,
+} from './drill-result';
 
 /** One fact about two drills. */
 export type ComparedRow = readonly [name: Text, earlier: Text, later: Text];
@@ -43,6 +51,9 @@ export function compareDrills(earlier: DrillResult, later: DrillResult): DrillCo
     verdict: verdictOn(longestWait(later.felt) - longestWait(earlier.felt)),
     results: [
       row(text('Fault'), faultDone),
+      ...(hadPrograms(earlier) || hadPrograms(later)
+        ? [row(text('Your programs'), ({ programs = [] }) => programsOutcome(programs))]
+        : []),
       row(text('Longest wait'), waitOf),
       row(text('Lost writes'), (drill) => count(lostWrites(drill))),
       row(text('Failed writes'), (drill) => count(failedWrites(drill))),

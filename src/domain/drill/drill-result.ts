@@ -1,5 +1,10 @@
 import { formatCount, formatDuration } from '../format';
-import { isProgramImpact, type ProgramImpact } from '../programs/program-impact';
+import {
+  isProgramImpact,
+  type ProgramImpact,
+  programsOutcome,
+  wasObserved,
+} from '../programs/program-impact';
 import { isText, type Text, text } from '../text';
 import { userAction } from '../user-actions';
 import { type DrillSettings, isDrillSettings } from './drill-settings';
@@ -112,9 +117,27 @@ export const failedWrites = ({ felt }: DrillResult): number =>
 /** What happened to the node, as the start of a sentence. */
 export const faultDone = (drill: DrillResult): Text => faultWords(drill).done(drill.victim.name);
 
-/** Sums up a drill in one sentence. */
+/** Whether any of the user's programs was seen working. They then come first, and the test clients are named as such. */
+export const hadPrograms = ({ programs = [] }: DrillResult): boolean => programs.some(wasObserved);
+
+/** What the drill's own clients went through, beside programs of the user. */
+export function testClientsOutcome(felt: readonly ClientImpact[]): Text {
+  const wait = longestWait(felt);
+  const lost = lostWrites({ felt });
+  const waited =
+    wait === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(wait));
+  if (lost === undefined)
+    return text('The test clients of the drill {0}; whether they lost writes is unknown.', waited);
+  return lost === 0
+    ? text('The test clients of the drill {0}, and kept all their own writes.', waited)
+    : text('The test clients of the drill {0}, and lost {1} writes.', waited, formatCount(lost));
+}
+
+/** Sums up a drill. */
 export function drillOutcome(drill: DrillResult): Text {
-  const { felt } = drill;
+  const { felt, programs = [] } = drill;
+  if (hadPrograms(drill))
+    return text('{0}. {1} {2}', faultDone(drill), programsOutcome(programs), testClientsOutcome(felt));
   const wait = longestWait(felt);
   const waited =
     wait === 0

@@ -2,7 +2,7 @@ import { isLoopback } from '../addresses';
 import { capabilities } from '../capabilities';
 import { type NodeRef, nodeRef } from '../failover/failover-plan';
 import { shardFor, successorIn } from '../failover/plan-failover';
-import { formatDuration } from '../format';
+import { exactDuration, formatDuration } from '../format';
 import { sentinelViews } from '../node-health';
 import { openSlots } from '../slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -10,6 +10,7 @@ import { type Persistence, type Shape, sharesNetwork } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 import { observedRole, ownSlots, topologyStructure } from '../topology';
 import { disconnects, FAULTS, type Fault, faultWords } from './faults';
+import { USUAL_HOLD_MS } from './hold';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {
@@ -25,6 +26,8 @@ export interface DrillPlan {
   readonly rescue: ExpectedRecovery;
   /** The fault ends after this time even if clients still cannot write, ms. */
   readonly atMostMs: number;
+  /** How long the user's programs get to come back, ms. If a replica has taken over, the fault lasts for them. */
+  readonly holdMs: number;
   /** A node that shares its network with the others cannot be disconnected alone. Paused, it is just as silent. */
   readonly pausesInstead: boolean;
   /** What the user should know beforehand. They are also part of what `rescue` expects. */
@@ -36,7 +39,7 @@ export interface DrillPlan {
 const WRITTEN = 3;
 
 /** How long a fault lasts when no failover is expected, ms. */
-const HOLD_MS = 5000;
+const BRIEF_MS = 5000;
 
 /** Long enough for a node with a bad connection to be away three times. ms */
 const FLAKY_MS = 9000;
@@ -94,6 +97,7 @@ export function planDrill(
   fault: Fault,
   persistence: Persistence,
   nodeTimeoutMs?: number,
+  holdMs = USUAL_HOLD_MS,
 ): DrillPlan | Text {
   const possible = possibleFaults(node, snapshot);
   if (possible.length === 0) return text('{0} is not running', node.name);
@@ -125,8 +129,8 @@ export function planDrill(
   if (written.length === 0) return text('no master is responding, so clients cannot write even now');
   const others = [node, ...neighbors].filter((one) => one !== worst);
   const recovery = recoveryFrom(fault, withSilent(others, snapshot), worst, nodeTimeoutMs);
-  const holdMs = fault === 'flaky' ? FLAKY_MS : HOLD_MS;
-  const atMostMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_MS : holdMs;
+  const briefMs = fault === 'flaky' ? FLAKY_MS : BRIEF_MS;
+  const atMostMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_MS : briefMs;
   const victim = nodeRef(node);
   const pausesInstead = disconnects(fault) && sharesNetwork(snapshot.spec);
   const remarks = [...(pausesInstead ? [pausedInstead(node)] : []), ...written.flatMap(nearlyFull)];
@@ -139,6 +143,7 @@ export function planDrill(
     written: written.map(nodeRef),
     rescue,
     atMostMs,
+    holdMs,
     pausesInstead,
     remarks,
   };
@@ -239,6 +244,7 @@ function stepsOf({
   written,
   rescue: recovery,
   atMostMs,
+  holdMs,
 }: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
   const { begin, end } = faultWords({ fault, pausesInstead });
   const names = written.map((ref) => ref.name).join(', ');
@@ -250,6 +256,14 @@ function stepsOf({
     text('Writing small keys to {0} continuously, as a program would', names),
     begin(victim.name),
     ...(end ? [text('{0}: {1}', end(victim.name), until)] : []),
+    ...(recovery.kind === 'failover' && holdMs > 0
+      ? [
+          text(
+            'If programs of yours use it, they first get up to {0} to move to the new master',
+            exactDuration(holdMs),
+          ),
+        ]
+      : []),
     text('Checking that every acknowledged write is still there, then deleting the keys'),
   ];
 }

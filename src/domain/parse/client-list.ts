@@ -21,6 +21,8 @@ export interface ListedClient {
   readonly kind: 'normal' | 'subscriber' | 'replica' | 'master' | 'module' | 'monitor';
   /** Whether it waits in a command such as BLPOP. */
   readonly blocked: boolean;
+  /** Whether the server is about to close it. */
+  readonly closing: boolean;
   /** The last command, such as `get` or `client|list`. */
   readonly command: string;
   readonly ageSeconds: number;
@@ -56,13 +58,17 @@ export function parseClientList(reply: string): ListedClient[] {
       host: address.slice(0, address.lastIndexOf(':')),
       kind: kindOf(flags, of('user')),
       blocked: flags.includes('b'),
-      command: of('cmd'),
+      closing: flags.includes('A'),
+      command: of('cmd') === 'NULL' ? 'NULL' : of('cmd').toLowerCase(),
       ageSeconds: Number(of('age')),
       idleSeconds: Number(of('idle')),
       commands: commands === undefined ? undefined : Number(commands),
     };
   });
 }
+
+/** Where a connection comes from, with its port. */
+export const addressOf = ({ id }: ListedClient): string => id.slice(id.indexOf(' ') + 1);
 
 /** Links that servers open to each other to move keys (MIGRATE), slots, or their data. */
 const SERVER_LINK = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
@@ -105,7 +111,7 @@ export function commandCounts(info: ReadonlyMap<string, string>): ReadonlyMap<st
       countIn(value, name),
     );
     // A rejected command is not called; a failed one is.
-    counts.set(field.slice('cmdstat_'.length), {
+    counts.set(field.slice('cmdstat_'.length).toLowerCase(), {
       done: (calls ?? 0) - (failed ?? 0),
       refused: (rejected ?? 0) + (failed ?? 0),
     });
@@ -130,6 +136,8 @@ const REFUSALS = [
   'OOM',
   'BUSY',
   'UNBLOCKED',
+  'NOSCRIPT',
+  'NOPERM',
 ];
 
 /** How often a server refused commands, by code, from `INFO errorstats`. */

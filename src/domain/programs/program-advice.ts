@@ -1,126 +1,126 @@
 import type { Shape } from '../spec';
-import { type Text, text } from '../text';
+import { joinTexts, type Text, text } from '../text';
+import { bullQueueOf } from './bullmq';
+import { CLIENT_LIBRARIES, type ClientLibrary } from './client-libraries';
 import { type ProgramImpact, programName } from './program-impact';
 import type { ProgramIdentity } from './program-log';
 
-interface Library {
-  /** How it introduces itself (`CLIENT SETINFO lib-name`). */
-  readonly reportsAs: RegExp;
-  /** Sets the client's name. */
-  readonly name: string;
-  /** Limits how long it waits for a reply. */
-  readonly timeout: string;
-  /** What decides whether it connects again. */
-  readonly reconnect: string;
-  /** What finds the current master. */
-  readonly master: Readonly<Record<'sentinel' | 'cluster', string>>;
+/** What to change in a program. */
+export interface Advice {
+  readonly what: Text;
+  /** Lines to copy, each for one library. */
+  readonly code: readonly { readonly library: string; readonly line: string }[];
 }
 
-/**
- * The options that decide whether a program survives a failover, from the documentation of each library:
- * redis.io/docs/latest/develop/clients (production usage), and for what goes wrong without them redis/redis-py#1232,
- * redis/lettuce#2082, StackExchange/StackExchange.Redis#1848, taskforcesh/bullmq#4378.
- */
-const LIBRARIES: readonly Library[] = [
-  {
-    reportsAs: /^ioredis/i,
-    name: 'connectionName',
-    timeout: 'commandTimeout, socketTimeout',
-    reconnect: "retryStrategy, on('error')",
-    master: { sentinel: 'sentinels, name', cluster: 'new Cluster()' },
-  },
-  {
-    reportsAs: /^node-redis/i,
-    name: 'name',
-    timeout: 'socket.socketTimeout',
-    reconnect: "on('error'), socket.reconnectStrategy",
-    master: { sentinel: 'createSentinel()', cluster: 'createCluster()' },
-  },
-  {
-    reportsAs: /^redis-py/i,
-    name: 'client_name',
-    timeout: 'socket_timeout',
-    reconnect: 'retry, retry_on_error',
-    master: { sentinel: 'Sentinel.master_for()', cluster: 'RedisCluster()' },
-  },
-  {
-    reportsAs: /^jedis/i,
-    name: 'clientName',
-    timeout: 'socketTimeoutMillis',
-    reconnect: 'testOnBorrow',
-    master: { sentinel: 'RedisSentinelClient', cluster: 'RedisClusterClient' },
-  },
-  {
-    reportsAs: /^lettuce/i,
-    name: 'RedisURI.clientName',
-    timeout: 'TimeoutOptions, SocketOptions.tcpUserTimeout',
-    reconnect: 'ClientOptions.autoReconnect',
-    master: {
-      sentinel: 'RedisURI.withSentinel()',
-      cluster: 'RedisClusterClient, ClusterTopologyRefreshOptions',
-    },
-  },
-  {
-    reportsAs: /^go-redis/i,
-    name: 'ClientName',
-    timeout: 'ReadTimeout',
-    reconnect: 'MaxRetries',
-    master: { sentinel: 'NewFailoverClient()', cluster: 'NewClusterClient()' },
-  },
-  {
-    reportsAs: /^SE\.Redis/i,
-    name: 'ClientName',
-    timeout: 'SyncTimeout, HeartbeatConsistencyChecks',
-    reconnect: 'AbortOnConnectFail=false',
-    master: { sentinel: 'ServiceName', cluster: 'ConnectionMultiplexer' },
-  },
-];
-
-const libraryOf = ({ library }: ProgramIdentity) =>
-  LIBRARIES.find(({ reportsAs }) => reportsAs.test(library));
-
-/** What usually helps programs that did not come back, and how to tell programs apart. */
-export function programAdvice(programs: readonly ProgramImpact[], shape: Shape): Text[] {
-  const found = programs.filter(({ outcome }) => outcome === 'gone').map((one) => howToReturn(one, shape));
-  const unnamed = programs.filter(({ name }) => name === '');
-  const options = new Set(unnamed.map((one) => libraryOf(one)?.name ?? 'CLIENT SETNAME'));
-  if (unnamed.length > 0)
-    found.push(
-      text(
-        'Give your programs a name, so that you can tell them apart here and in CLIENT LIST. Set it with: {0}',
-        [...options].join(', '),
-      ),
-    );
-  return found;
+/** Why a program failed, and which code of a library cures that. */
+interface Cure {
+  readonly why: Text;
+  /** Whether the code decides how the client is created. */
+  readonly isOfClient?: boolean;
+  readonly line?: (library: ClientLibrary) => string | undefined;
 }
 
-function howToReturn(program: ProgramImpact, shape: Shape): Text {
-  const library = libraryOf(program);
-  const name = programName(program);
-  const withOptions = (advice: Text, options: string | undefined) =>
-    options === undefined ? advice : text('{0} Options of {1}: {2}.', advice, program.library, options);
-  if (program.ending === 'disconnected')
-    return withOptions(
-      text(
-        '{0}: it has ended, or only knows the address of a node that is gone. Handle connection errors, and never stop reconnecting.',
-        name,
-      ),
-      library?.reconnect,
-    );
-  if (program.ending === 'silent')
-    return withOptions(
-      text('{0}: limit how long it waits for a reply. The one it waits for may never arrive.', name),
-      library?.timeout,
-    );
-  if (shape === 'replication')
-    return text(
-      '{0}: it uses a fixed address. Without sentinels, nothing tells programs which node is master now.',
-      name,
-    );
-  return withOptions(
-    shape === 'sentinel'
-      ? text('{0}: it uses a fixed address. Let it ask the sentinels for the master.', name)
-      : text('{0}: it does not follow the cluster. Use a client for clusters.', name),
-    library?.master[shape],
+/** Servers before Redis 7.2 and old libraries do not tell which is used; then it may be any that we know well. */
+function librariesOf({ name, library }: ProgramIdentity): readonly ClientLibrary[] {
+  if (library !== '') return CLIENT_LIBRARIES.filter(({ reportsAs }) => reportsAs.test(library));
+  return CLIENT_LIBRARIES.filter(({ isTested, title }) =>
+    bullQueueOf(name) ? title === 'ioredis' : isTested,
   );
+}
+
+/** What cures the failures of one program. */
+export function adviceFor(program: ProgramImpact, shape: Shape): Advice[] {
+  const libraries = librariesOf(program);
+  return curesOf(program, libraries, shape).map(({ why, line, isOfClient }) => {
+    const code = libraries.flatMap((library) => {
+      const found = line?.(library);
+      return found === undefined ? [] : [{ library: library.title, line: found }];
+    });
+    const caveats = libraries.flatMap(({ title, isTested, clusterCaveat }) => [
+      ...(isTested || code.length === 0
+        ? []
+        : [text('This code follows the documentation of {0}, and was not tested.', title)]),
+      ...(shape === 'cluster' && isOfClient && clusterCaveat ? [clusterCaveat] : []),
+    ]);
+    const what = text('{0}: {1}', programName(program), joinTexts([why, ...caveats], ' ') ?? why);
+    return { what, code };
+  });
+}
+
+/** What cures the failures of all programs, and how to tell them apart. */
+export function programAdvice(programs: readonly ProgramImpact[], shape: Shape): Advice[] {
+  const unnamed = programs.filter(({ name }) => name === '');
+  const options = new Set(
+    unnamed.map((one) => (one.library === '' ? undefined : librariesOf(one)[0]?.name) ?? 'CLIENT SETNAME'),
+  );
+  const naming = text(
+    'Give your programs a name, so that you can tell them apart here and in CLIENT LIST. Set it with: {0}',
+    [...options].join(', '),
+  );
+  return [
+    ...programs.flatMap((one) => adviceFor(one, shape)),
+    ...(unnamed.length > 0 ? [{ what: naming, code: [] }] : []),
+  ];
+}
+
+/** Advice as lines of plain text. */
+export const codeLines = ({ code }: Advice): string[] =>
+  code.map(({ library, line }) => (code.length > 1 ? `${library}: ${line}` : line));
+
+function curesOf(program: ProgramImpact, libraries: readonly ClientLibrary[], shape: Shape): Cure[] {
+  const { ending, hung, lostWrites, refusals, node } = program;
+  const code =
+    ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
+  const isMisdirected = code === 'READONLY' || code === 'MOVED';
+  const isStuck = Boolean(hung || lostWrites || ending === 'silent') && ending !== 'disconnected';
+  const cures: (Cure | false)[] = [
+    isMisdirected && fixedAddress(shape),
+    !isMisdirected && isStuck && unnoticedFailure(libraries, shape),
+    code === 'NOSCRIPT' && {
+      why: text('the new master does not have its script. Send the script again when it is missing.'),
+      line: ({ script }) => script,
+    },
+    code === 'NOPERM' && {
+      why: text(
+        'its user has fewer rights on {0}. Users are not replicated: define them alike on every node.',
+        node ?? '?',
+      ),
+    },
+    ending === 'disconnected' && {
+      why: text(
+        'it has ended, or only knows the address of a node that is gone. Handle connection errors, and never stop reconnecting.',
+      ),
+      line: ({ reconnect }) => reconnect,
+    },
+  ];
+  return cures.filter((cure) => cure !== false);
+}
+
+function fixedAddress(shape: Shape): Cure {
+  if (shape === 'replication')
+    return {
+      why: text(
+        'it uses a fixed address. Without sentinels, nothing tells programs which node is master now.',
+      ),
+    };
+  return {
+    why:
+      shape === 'sentinel'
+        ? text('it uses a fixed address. Let it ask the sentinels for the master.')
+        : text('it does not follow the cluster. Use a client for clusters.'),
+    isOfClient: true,
+    line: ({ follow }) => follow[shape],
+  };
+}
+
+function unnoticedFailure(libraries: readonly ClientLibrary[], shape: Shape): Cure {
+  if (shape === 'replication' || !libraries.some(({ leave }) => leave[shape]))
+    return { why: text('limit how long it waits for a reply, and then let it look for the master again.') };
+  return {
+    why: text(
+      'it does not notice when its master stops answering, and keeps using it. Add this to the options of its client.',
+    ),
+    isOfClient: true,
+    line: ({ leave }) => leave[shape],
+  };
 }

@@ -1,7 +1,8 @@
 import { formatCount, formatDuration } from '../format';
 import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
-import type { ConnectedProgram, ProgramIdentity, ProgramRecord, Span } from './program-log';
+import { bullQueueOf } from './bullmq';
+import type { ConnectedProgram, ProgramIdentity } from './program-log';
 
 /** How a program that did not come back ended. */
 type Ending =
@@ -18,6 +19,8 @@ export interface Refusal {
   /** Such as READONLY. */
   readonly code: string;
   readonly times: number;
+  /** Set if they may all be those of another program. */
+  readonly doubtful?: boolean;
 }
 
 /** What a failure, a failover or a migration meant for one program. */
@@ -25,9 +28,9 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly connections: number;
   /** Commands per second before; undefined if the servers do not count them for each connection. */
   readonly perSecond: number | undefined;
-  /** `idle`: it sent nothing before either, so nothing can be said about it. */
+  /** `idle`: it sent too little for an interruption to show. */
   readonly outcome: 'unaffected' | 'back' | 'gone' | 'idle';
-  /** The longest time in which no command of the program was executed, in ms; 0 if it was not interrupted. */
+  /** The longest time in which the program was not served, or got errors, in ms; 0 if it was not interrupted. */
   readonly silentMs: number;
   /** When that began and, unless it is gone, ended: ms after the event. */
   readonly fromMs: number;
@@ -35,6 +38,16 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly node: string | undefined;
   readonly ending: Ending | undefined;
   readonly refusals: readonly Refusal[];
+  /** Writes that a replaced master acknowledged and then dropped. Undefined if unknown, as in reports of older versions. */
+  readonly lostWrites?: number | undefined;
+  /** Further dropped writes that may be those of other programs, or whose acknowledgment it may not have received. */
+  readonly possiblyLostWrites?: number | undefined;
+  /** Set if it did not move to the new master for as long as a drill kept the old one away. */
+  readonly hung?: boolean | undefined;
+  /** How many fewer connections it used afterwards than before. */
+  readonly missingConnections?: number | undefined;
+  /** An error that a node still returned in the end, to this program or to another one. */
+  readonly suspectedError?: string | undefined;
 }
 
 /** What an event meant for the user's programs, as stored in its timeline entry. */
@@ -47,129 +60,35 @@ export interface ProgramsReport {
   readonly programs: readonly ProgramImpact[];
 }
 
-interface Period {
-  /** When the event happened that may have affected programs, ms since 1970. */
-  readonly at: number;
-  /** When observation ended, ms since 1970. */
-  readonly until: number;
-  /**
-   * The shard of a node. In a cluster, a program can lose one shard and go on using the others. Slots that move from one
-   * shard to another take their commands with them; then all nodes count as one shard.
-   */
-  readonly shardOf: (node: string) => number;
-  /** A program counts as gone if its last interruption has lasted this long, in ms. */
-  readonly goneAfterMs?: number;
-}
-
-/** Shorter pauses at the end of the observation may be coincidence. ms */
-const GONE_MS = 3000;
-
 /** Shorter interruptions cannot be told from the time between two looks. ms */
-const NOTICED_MS = 700;
+export const NOTICED_MS = 700;
 
-/** How much longer than usual a break must be to count as an interruption: requests do not arrive evenly. */
-const UNUSUAL = 5;
-
-/** Works out what happened to each program, those that did not come back first. */
-export function programImpacts(records: readonly ProgramRecord[], period: Period): ProgramImpact[] {
-  const order = ['gone', 'back', 'unaffected', 'idle'];
-  return (
-    records
-      .map((record) => impactOn(record, period))
-      // Such as a health check, or a connection that has only just been opened.
-      .filter(({ outcome, name, library }) => outcome !== 'idle' || name !== '' || library !== '')
-      .sort((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome) || b.silentMs - a.silentMs)
-  );
+/** Whether a program got through an event: `survived` only if it was seen to work again, and nothing speaks against it. */
+export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 'unknown' {
+  const { outcome, hung, lostWrites, possiblyLostWrites, missingConnections, suspectedError, name } = program;
+  if (outcome === 'gone' || hung || lostWrites) return 'failed';
+  const isDoubtful =
+    outcome === 'idle' ||
+    lostWrites === undefined ||
+    possiblyLostWrites ||
+    suspectedError ||
+    // A pool may simply have shrunk, but without a name, each connection may be a program.
+    (missingConnections && name === '');
+  return isDoubtful ? 'unknown' : 'survived';
 }
 
-function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
-  const { program, served, subscribed, refused, connections, mostConnections } = record;
-  const { at, until, shardOf } = period;
-  const isBefore = ({ from }: Span) => from <= at;
-  // A subscriber cannot be judged by its commands, unless the program sends some too.
-  const telling = served.some(isBefore) ? served : subscribed;
-  const shards = new Set(telling.filter(isBefore).map(({ node }) => shardOf(node)));
-  const breaks = [...shards].map((shard) => {
-    const isIn = (node: string) => shardOf(node) === shard;
-    const rate = [...record.usualRates].reduce((sum, [node, one]) => sum + (isIn(node) ? one : 0), 0);
-    const spans = telling.filter(({ node }) => isIn(node));
-    return { shard, ...longestBreak(spans, rate > 0 ? 1000 / rate : 0, period) };
-  });
-  const [worst] = breaks.sort((a, b) => Number(a.isOver) - Number(b.isOver) || b.forMs - a.forMs);
-  const refusals = refused.filter(({ to }) => to >= at);
-  const told = {
-    ...program,
-    connections: mostConnections,
-    perSecond: rateBefore(record, at),
-    refusals: totals(refusals),
-  };
-  const none = { silentMs: 0, fromMs: 0, ending: undefined };
-  if (!worst) return { ...told, ...none, outcome: 'idle', node: undefined };
-  if (worst.forMs === 0) return { ...told, ...none, outcome: 'unaffected', node: worst.node };
-  const silence = { silentMs: Math.round(worst.forMs), fromMs: Math.round(worst.from - at) };
-  if (worst.isOver) return { ...told, ...silence, outcome: 'back', node: worst.node, ending: undefined };
-  const still = refusals.findLast(({ to }) => until - to <= STILL_MS);
-  const connected = [...connections.keys()].find((node) => shardOf(node) === worst.shard);
-  const ending = still ? 'refused' : connected === undefined ? 'disconnected' : 'silent';
-  return { ...told, ...silence, outcome: 'gone', node: still?.node ?? connected, ending };
-}
+/** Whether anything is known about a program, beyond that it was connected. */
+export const wasObserved = ({ outcome, lostWrites, possiblyLostWrites }: ProgramImpact): boolean =>
+  outcome !== 'idle' || Boolean(lostWrites) || Boolean(possiblyLostWrites);
 
-/** One total for each node and error, the most recent last. */
-function totals(refusals: readonly Refusal[]): Refusal[] {
-  const found = new Map<string, Refusal>();
-  for (const { node, code, times } of refusals) {
-    const key = `${node} ${code}`;
-    const before = found.get(key)?.times ?? 0;
-    found.delete(key);
-    found.set(key, { node, code, times: before + times });
-  }
-  return [...found.values()];
-}
-
-/** A program whose commands were refused this recently is still trying. ms */
-const STILL_MS = 5000;
-
-/**
- * The longest break after the event, or the one that still lasts.
- * @param usualMs the average time between two commands
- */
-function longestBreak(spans: readonly Span[], usualMs: number, { at, until, goneAfterMs = GONE_MS }: Period) {
-  const [first, ...rest] = [...spans].sort((a, b) => a.from - b.from);
-  let servedUntil = first?.to ?? until;
-  let usual = usualMs;
-  let longest = { from: at, forMs: 0, node: rest.at(-1)?.node ?? first?.node, isOver: true };
-  for (const { from, to, node } of rest) {
-    const forMs = from - servedUntil;
-    if (from <= at) usual = Math.max(usual, forMs);
-    else if (forMs > longest.forMs && forMs > Math.max(NOTICED_MS, usual * UNUSUAL))
-      longest = { from: servedUntil, forMs, node, isOver: true };
-    servedUntil = Math.max(servedUntil, to);
-  }
-  const forMs = until - servedUntil;
-  const isLasting = forMs > Math.max(goneAfterMs, usual * UNUSUAL);
-  return isLasting ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest;
-}
-
-function rateBefore({ served, usualRates }: ProgramRecord, at: number): number | undefined {
-  const before = served.filter(({ from }) => from <= at);
-  if (before.some(({ commands }) => commands === undefined)) return undefined;
-  const nodes = [...new Set(before.map(({ node }) => node))];
-  const rate = nodes.reduce((sum, name) => {
-    const spans = before.filter(({ node }) => node === name);
-    const ms = Math.max(...spans.map(({ to }) => to)) - Math.min(...spans.map(({ from }) => from));
-    const commands = spans.reduce((total, span) => total + (span.commands ?? 0), 0);
-    return sum + (ms > 0 ? (commands * 1000) / ms : (usualRates.get(name) ?? 0));
-  }, 0);
-  return Math.round(rate * 10) / 10;
-}
-
-/** How BullMQ names the connections of a queue and its workers: the queue's name in Base64 follows the prefix. */
-const BULLMQ = /^bull:((?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?)(?::|$)/;
+/** Whether a program that was working did not survive, or may not have. */
+export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
+  programs.some((one) => wasObserved(one) && programVerdict(one) !== 'survived');
 
 /** The name that a program gave itself, or the best there is. */
 export function programName({ name, library, host }: ProgramIdentity): Text | string {
-  const queue = BULLMQ.exec(name)?.[1];
-  if (queue !== undefined) return text('BullMQ queue {0}', atob(queue));
+  const queue = bullQueueOf(name)?.queue;
+  if (queue !== undefined) return text('BullMQ queue {0}', queue);
   if (name !== '') return name;
   return library === ''
     ? text('unnamed program at {0}', host)
@@ -177,23 +96,57 @@ export function programName({ name, library, host }: ProgramIdentity): Text | st
 }
 
 /** What happened to a program, in a few words. */
-function programOutcome({ outcome, node = '?', ending, refusals, silentMs }: ProgramImpact): Text {
-  switch (outcome) {
-    case 'unaffected':
-      return text('not interrupted');
-    case 'idle':
-      return text('was idle before, so the effect is unknown');
-    case 'back':
-      return text('back on {0}', node);
-    case 'gone': {
-      const after = formatDuration(silentMs);
-      if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
-      if (ending === 'silent')
-        return text('not back after {0}: it is connected to {1}, but sends nothing', after, node);
-      const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
-      return text('not back after {0}: {1} refuses its commands ({2})', after, node, code);
-    }
+function programOutcome(program: ProgramImpact): Text {
+  const {
+    outcome,
+    node = '?',
+    ending,
+    refusals,
+    silentMs,
+    hung,
+    missingConnections,
+    suspectedError,
+  } = program;
+  if (outcome === 'idle') return text('sent too little, so the effect is unknown');
+  if (outcome === 'gone') {
+    const after = formatDuration(silentMs);
+    if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
+    if (ending === 'silent')
+      return text('not back after {0}: it is connected to {1}, but is not served', after, node);
+    const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
+    return text('not back after {0}: {1} refuses its commands ({2})', after, node, code);
   }
+  if (hung) return text('hung until the fault was undone');
+  if (suspectedError) return text('may still get {0} from {1}', suspectedError, node);
+  if (missingConnections) return text('back on {0}, but without {1} connections', node, missingConnections);
+  return outcome === 'back' ? text('back on {0}', node) : text('not interrupted');
+}
+
+function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
+  if (lostWrites === undefined) return text('unknown');
+  if (possiblyLostWrites === 0) return formatCount(lostWrites);
+  return text('{0} to {1}', formatCount(lostWrites), formatCount(lostWrites + possiblyLostWrites));
+}
+
+function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+  if (lostWrites === 1) return text('lost 1 acknowledged write');
+  if (lostWrites) return text('lost {0} acknowledged writes', formatCount(lostWrites));
+  if (possiblyLostWrites) return text('may have lost up to {0} writes', formatCount(possiblyLostWrites));
+  return lostWrites === 0 ? text('lost no write') : text('may have lost writes');
+}
+
+/** What happened to a program, on one line that follows its name. */
+export function programSummary(program: ProgramImpact): Text {
+  const { outcome, silentMs } = program;
+  if (!wasObserved(program)) return programOutcome(program);
+  return outcome === 'back'
+    ? text(
+        '{0}; interrupted for {1}; {2}',
+        programOutcome(program),
+        formatDuration(silentMs),
+        lossWords(program),
+      )
+    : text('{0}; {1}', programOutcome(program), lossWords(program));
 }
 
 /** The table of a report. */
@@ -202,6 +155,7 @@ export const PROGRAM_COLUMNS = [
   text('Connections'),
   text('Commands before'),
   text('Interrupted for'),
+  text('Lost writes'),
   text('Afterwards'),
   text('Refused commands'),
 ];
@@ -226,9 +180,14 @@ export function programRow(program: ProgramImpact): (Text | string)[] {
     connectionFacts(connections, program),
     perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', rounded(perSecond)),
     outcome === 'idle' ? '' : silent,
+    wasObserved(program) ? lossCell(program) : '',
     programOutcome(program),
     joinTexts(
-      refusals.map(({ node, code, times }) => text('{0} × {1} by {2}', formatCount(times), code, node)),
+      refusals.map(({ node, code, times, doubtful }) =>
+        doubtful
+          ? text('perhaps {0} × {1} by {2}', formatCount(times), code, node)
+          : text('{0} × {1} by {2}', formatCount(times), code, node),
+      ),
       ', ',
     ) ?? '',
   ];
@@ -243,20 +202,46 @@ export const NO_PROGRAMS = text(
 
 /** How programs are observed, for readers who want to know what the figures mean. */
 export const PROGRAMS_METHOD = text(
-  'Your programs are observed where they connect: four times a second, each data node lists its clients (CLIENT LIST). Connections with the same name, library, user and address count as one program. Servers count refused commands for all clients together, so they may include those of other programs.',
+  'Your programs are observed where they connect: four times a second, each data node lists its clients (CLIENT LIST). Connections with the same name, library, user and address count as one program. What a replaced master still answers does not count as served, and the writes that it accepts count as lost (MONITOR; values are not kept). Servers count refused commands for all clients together, so the numbers may include those of other programs.',
 );
 
-/** Sums up what happened to all programs, in one sentence. */
+/** A headline names this many programs. */
+const MOST_NAMED = 3;
+
+function namesOf(programs: readonly ProgramImpact[]): Text | string {
+  const names = joinTexts(programs.slice(0, MOST_NAMED).map(programName), ', ') ?? '';
+  return programs.length > MOST_NAMED ? text('{0} and {1} more', names, programs.length - MOST_NAMED) : names;
+}
+
+/** Sums up what happened to all programs, the worst first. */
 export function programsOutcome(programs: readonly ProgramImpact[]): Text {
-  const gone = programs.filter(({ outcome }) => outcome === 'gone');
-  const names = joinTexts(gone.map(programName), ', ');
-  if (names)
-    return gone.length === 1
-      ? text('{0} did not come back.', names)
-      : text('{0} programs did not come back: {1}.', gone.length, names);
-  const judged = programs.filter(({ outcome }) => outcome !== 'idle');
-  const longest = Math.max(0, ...judged.map(({ silentMs }) => silentMs));
+  const judged = programs.filter(wasObserved);
   if (judged.length === 0) return text('No program of yours was working with it.');
+  const losers = judged.filter(({ lostWrites }) => lostWrites);
+  const lost = losers.reduce((sum, { lostWrites = 0 }) => sum + lostWrites, 0);
+  const gone = judged.filter(({ outcome }) => outcome === 'gone');
+  const hung = judged.filter((one) => one.hung && !gone.includes(one));
+  const unknown = judged.filter((one) => programVerdict(one) === 'unknown');
+  const sentences = [
+    lost === 1 && text('{0} lost 1 acknowledged write.', namesOf(losers)),
+    lost > 1 && text('{0} lost {1} acknowledged writes.', namesOf(losers), formatCount(lost)),
+    gone.length === 1 && text('{0} did not come back.', namesOf(gone)),
+    gone.length > 1 && text('{0} programs did not come back: {1}.', gone.length, namesOf(gone)),
+    hung.length > 0 && text('{0} hung until the fault was undone.', namesOf(hung)),
+    unknown.length > 0 && text('It is not certain that {0} came back without a loss.', namesOf(unknown)),
+  ].filter((sentence) => sentence !== false);
+  const [only, ...more] = sentences;
+  if (only) return (more.length > 0 && joinTexts(sentences, ' ')) || only;
+  if (judged.some(({ name, connections }) => name === '' && connections > 1))
+    return text(
+      'No failure was seen, but connections without a name cannot be told apart: one of your programs may have failed.',
+    );
+  const longest = Math.max(...judged.map(({ silentMs }) => silentMs));
+  if (judged.length < programs.length)
+    return text(
+      'The programs that were working came back. Nothing is known about {0}.',
+      namesOf(programs.filter((one) => !wasObserved(one))),
+    );
   if (longest === 0) return text('No program of yours was interrupted.');
   return text('All your programs came back, the last one after {0}.', formatDuration(longest));
 }
@@ -279,7 +264,8 @@ export const areConnectedPrograms = (v: unknown): v is readonly ConnectedProgram
       Object.values(one.connections).every(Number.isFinite),
   );
 
-const isAbsentOr = (type: 'string' | 'number', v: unknown): boolean => v === undefined || typeof v === type;
+const isAbsentOr = (type: 'string' | 'number' | 'boolean', v: unknown): boolean =>
+  v === undefined || typeof v === type;
 
 /** Whether a value read from storage or a message is the impact on a program. */
 export const isProgramImpact = (v: unknown): v is ProgramImpact =>
@@ -287,7 +273,11 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
   isIdentity(v) &&
   [v.connections, v.silentMs, v.fromMs].every(Number.isFinite) &&
   ['unaffected', 'back', 'gone', 'idle'].some((outcome) => outcome === v.outcome) &&
-  isAbsentOr('number', v.perSecond) &&
+  [v.perSecond, v.lostWrites, v.possiblyLostWrites, v.missingConnections].every((n) =>
+    isAbsentOr('number', n),
+  ) &&
+  isAbsentOr('boolean', v.hung) &&
+  isAbsentOr('string', v.suspectedError) &&
   isAbsentOr('string', v.node) &&
   isAbsentOr('string', v.ending) &&
   Array.isArray(v.refusals) &&

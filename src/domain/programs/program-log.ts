@@ -1,4 +1,9 @@
-import { type CommandCount, isInternal, isUndecided, type ListedClient } from '../parse/client-list';
+import { isInternal, isUndecided, type ListedClient } from '../parse/client-list';
+import { type Blame, RECURRING_MS, RefusalBlame } from './blame-refusals';
+import { bullQueueOf } from './bullmq';
+import { isActive, type KnownLook, usualRate, whatTheyDid } from './connection-work';
+import { type Growth, growthBetween, JOINED_MS, type Look } from './look';
+import { Succession } from './succession';
 
 /** What tells programs apart. Connections that have all of it in common belong to one program. */
 export type ProgramIdentity = Pick<ListedClient, 'name' | 'library' | 'user' | 'host'>;
@@ -11,6 +16,14 @@ export interface ConnectedProgram extends ProgramIdentity {
   readonly goneAt?: number;
 }
 
+/** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
+export const identityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
+  name: bullQueueOf(name)?.stem ?? name,
+  library,
+  user,
+  host,
+});
+
 /** Equal for the connections of one program. */
 export const programKey = ({ name, library, user, host }: ProgramIdentity): string =>
   JSON.stringify([name, library, user, host]);
@@ -22,52 +35,56 @@ export function groupByProgram(
   const programs = new Map<string, ProgramIdentity & { connections: Record<string, number> }>();
   for (const { node, clients } of nodes)
     for (const client of clients) {
-      const { name, library, user, host } = client;
-      const key = programKey(client);
-      const program = programs.get(key) ?? { name, library, user, host, connections: {} };
+      const identity = identityOf(client);
+      const key = programKey(identity);
+      const program = programs.get(key) ?? { ...identity, connections: {} };
       program.connections[node] = (program.connections[node] ?? 0) + 1;
       programs.set(key, program);
     }
   return [...programs.values()];
 }
 
-/** What one data node said about its clients at one moment. */
-export interface Look {
-  /** Name of the node. */
-  readonly node: string;
-  /** ms since 1970. */
-  readonly at: number;
-  readonly clients: readonly ListedClient[];
-  readonly commands: ReadonlyMap<string, CommandCount>;
-  /** How often it has refused commands so far, by code. */
-  readonly refusals: ReadonlyMap<string, number>;
-}
-
-/** A period without interruption in which a node served a program. */
+/** A period without interruption in which a node served a part of a program. */
 export interface Span {
   readonly node: string;
+  /** Parts of a program fail separately: its subscriptions, or else the name of the connections. */
+  readonly part: string;
+  /** When a look first showed it; `from` is an estimate. */
+  readonly seenAt: number;
   readonly from: number;
   readonly to: number;
   /** Commands executed after `from`; undefined if the server does not count them for each connection. */
   readonly commands: number | undefined;
+  /** The most connections that were in use at the same time. */
+  readonly connections: number;
 }
 
 /** A period in which a node refused the commands of a program. */
 export interface RefusedSpan {
   readonly node: string;
   readonly code: string;
+  /** When a look first showed it; `from` is an estimate. */
+  readonly seenAt: number;
   readonly from: number;
   readonly to: number;
   /** Refused commands of the node. Servers do not count them for each connection. */
   readonly times: number;
+  /** The longest time without one, ms. */
+  readonly gapMs: number;
+  /**
+   * `failing`: the program does not work, even if other commands of it are executed. `doubtful`: the same, unless the
+   * errors are those of another program. `redirected`: it works as soon as any command is executed.
+   */
+  readonly kind: 'failing' | 'doubtful' | 'redirected';
 }
 
 export interface ProgramRecord {
   readonly program: ProgramIdentity;
-  /** When it sent commands that were executed, or waited in one such as BLPOP. In the order of their start. */
+  /**
+   * When it sent commands that were executed, waited in one such as BLPOP, or was subscribed; but not on a master that had
+   * been replaced. In the order of their start.
+   */
   readonly served: readonly Span[];
-  /** When it was connected to receive messages of channels. */
-  readonly subscribed: readonly Span[];
   readonly refused: readonly RefusedSpan[];
   /** Its current connections by node. A node that does not respond has none. */
   readonly connections: ReadonlyMap<string, number>;
@@ -77,12 +94,12 @@ export interface ProgramRecord {
   readonly usualRates: ReadonlyMap<string, number>;
 }
 
-/** Shorter breaks between two looks mean nothing: looks are up to this far apart on a busy machine. ms */
-const JOINED_MS = 600;
-
-/** Commands with which libraries set up and check connections. They are no sign that a program works. */
-const UPKEEP =
-  /^(?:NULL|hello|auth|ping|echo|select|info|role|command|readonly|quit|reset|client|config|cluster|acl|memory|latency|slowlog|module)(?:\||$)/;
+/** What a master did between two looks, after it had been replaced. */
+export interface LateWork {
+  readonly commands: Growth['commands'];
+  /** The programs that used it. */
+  readonly programs: readonly ProgramIdentity[];
+}
 
 /**
  * The first commands of a connection, and `NULL` before it has sent any. With the last of them, it names its library and
@@ -104,75 +121,89 @@ const MOST_SPANS = 500;
 interface Tracked {
   readonly program: ProgramIdentity;
   served: Span[];
-  subscribed: Span[];
   refused: RefusedSpan[];
   readonly connections: Map<string, number>;
   mostConnections: number;
   readonly usualRates: Map<string, number>;
 }
 
+interface LastLook extends KnownLook {
+  readonly blame: RefusalBlame<Tracked>;
+}
+
 /** Turns what the nodes say about their clients several times a second into what happened to each program. */
 export class ProgramLog {
+  readonly succession: Succession;
   readonly #programs = new Map<string, Tracked>();
-  readonly #last = new Map<string, Look & { readonly byId: ReadonlyMap<string, ListedClient> }>();
+  readonly #last = new Map<string, LastLook>();
 
   /** Nodes that have not responded since the last look. */
   readonly #away = new Set<string>();
+
+  constructor(hasSentinels: boolean) {
+    this.succession = new Succession(hasSentinels);
+  }
 
   get records(): readonly ProgramRecord[] {
     return [...this.#programs.values()];
   }
 
-  add(look: Look): void {
-    const { node, at, clients } = look;
+  /** @returns what the node did since the last look, if it did that as a master that had been replaced */
+  add(look: Look): LateWork | undefined {
+    const { node, at, askedAt, clients } = look;
     const before = this.#last.get(node);
-    this.#last.set(node, { ...look, byId: new Map(clients.map((client) => [client.id, client])) });
-    for (const { connections } of this.#programs.values()) connections.delete(node);
-    // Looks that are late say nothing. If the node did not respond in between, it served nobody.
-    const joins = this.#away.delete(node) ? undefined : before?.at;
-    const isReplica = clients.some(({ kind }) => kind === 'master');
+    const wasAway = this.#away.delete(node);
+    const replacedAt = this.succession.isOutdated(node) ? this.succession.replacedAt(node) : undefined;
+    this.succession.add(look);
+    const now: LastLook = {
+      ...look,
+      byId: new Map(clients.map((client) => [client.id, client])),
+      used: new Set(clients.map(({ id }) => id).filter((id) => before?.used.has(id))),
+      blame: before?.blame ?? new RefusalBlame(),
+    };
+    this.#last.set(node, now);
+    const connected = this.#connected(look);
+    const active = new Map(
+      [...connected]
+        .map(([program, own]) => [program, own.filter(isActive)] as const)
+        .filter(([, own]) => own.length > 0),
+    );
+    const growth = before && growthBetween(before, look);
+    if (replacedAt !== undefined && askedAt >= replacedAt) {
+      // Otherwise the counts include what it executed in time, or has received from its new master.
+      const isLate = look.isMaster
+        ? wasAway || (before?.askedAt ?? 0) >= replacedAt
+        : wasAway && !growth?.hasRestarted;
+      const programs = [...active.keys()].map(({ program }) => program);
+      return growth && isLate ? { commands: growth.commands, programs } : undefined;
+    }
+    const blamed = before && growth && now.blame.add(before, look, growth, active);
     // Whatever began since the last look did so half way between the two, on average.
     const from = at - Math.min(at - (before?.at ?? at), JOINED_MS) / 2;
-    const seen = new Map<Tracked, { commands: number | undefined; served: boolean; refused: boolean }>();
-    for (const client of clients.filter(isProgram)) {
-      const program = this.#tracked(client);
-      program.connections.set(node, (program.connections.get(node) ?? 0) + 1);
-      if (client.kind === 'subscriber') {
-        program.subscribed = extended(
-          program.subscribed,
-          { node, from: at, to: at, commands: 0 },
-          before?.at,
+    // Looks that are late say nothing. If the node did not respond in between, it served nobody.
+    const joins = wasAway ? undefined : before?.at;
+    for (const [program, own] of connected) {
+      if (!before) program.usualRates.set(node, usualRate(own));
+      const { parts, isRefused } = whatTheyDid(own, now, before, growth);
+      for (const [part, counts] of parts)
+        program.served = extended(program.served, { node, part, seenAt: at, from, to: at, ...counts }, joins);
+      if (before && growth)
+        program.refused = withRefusals(
+          program.refused,
+          before,
+          look,
+          growth,
+          blamed?.get(program) ?? [],
+          isRefused,
         );
-        continue;
-      }
-      const { usualRates } = program;
-      if (!before && client.commands !== undefined)
-        usualRates.set(node, (usualRates.get(node) ?? 0) + client.commands / Math.max(1, client.ageSeconds));
-      const earlier = before?.byId.get(client.id);
-      const did = whatItDid(client, earlier, before && countsSince(look, before, client.command), isReplica);
-      const sum = seen.get(program) ?? { commands: 0, served: false, refused: false };
-      seen.set(program, {
-        commands:
-          sum.commands === undefined || client.commands === undefined
-            ? undefined
-            : sum.commands + Math.max(0, client.commands - (earlier?.commands ?? client.commands)),
-        served: sum.served || did === 'served',
-        refused: sum.refused || did === 'refused',
-      });
     }
-    for (const [program, { commands, served, refused }] of seen) {
-      if (served) program.served = extended(program.served, { node, from, to: at, commands }, joins);
-      if (refused && before) program.refused = withRefusals(program.refused, look, before);
-    }
-    for (const program of this.#programs.values()) {
-      const now = [...program.connections.values()].reduce((sum, count) => sum + count, 0);
-      program.mostConnections = Math.max(program.mostConnections, now);
-    }
+    return undefined;
   }
 
   /** A node did not respond: its connections are of no use to anyone. */
   away(node: string): void {
     this.#away.add(node);
+    this.succession.away(node);
     for (const { connections } of this.#programs.values()) connections.delete(node);
   }
 
@@ -181,93 +212,85 @@ export class ProgramLog {
     for (const [key, program] of this.#programs) {
       const isLater = ({ to }: { readonly to: number }) => to >= until;
       program.served = program.served.filter(isLater);
-      program.subscribed = program.subscribed.filter(isLater);
       program.refused = program.refused.filter(isLater);
-      const { served, subscribed, connections } = program;
-      if (served.length + subscribed.length + connections.size === 0) this.#programs.delete(key);
+      if (program.served.length + program.connections.size === 0) this.#programs.delete(key);
     }
   }
 
-  #tracked(client: ListedClient): Tracked {
-    const { name, library, user, host } = client;
-    const key = programKey(client);
-    const known = this.#programs.get(key);
-    if (known) return known;
-    const made: Tracked = {
-      program: { name, library, user, host },
+  /** Updates who is connected to a node. @returns the connections of each program */
+  #connected({ node, clients }: Look): Map<Tracked, ListedClient[]> {
+    const found = new Map<Tracked, ListedClient[]>();
+    for (const client of clients.filter(isProgram)) {
+      const program = this.#tracked(identityOf(client));
+      const own = found.get(program) ?? [];
+      own.push(client);
+      found.set(program, own);
+    }
+    for (const program of this.#programs.values()) {
+      const count = found.get(program)?.length;
+      if (count === undefined) program.connections.delete(node);
+      else program.connections.set(node, count);
+      const all = [...program.connections.values()].reduce((sum, one) => sum + one, 0);
+      program.mostConnections = Math.max(program.mostConnections, all);
+    }
+    return found;
+  }
+
+  #tracked(program: ProgramIdentity): Tracked {
+    const key = programKey(program);
+    const tracked = this.#programs.get(key) ?? {
+      program,
       served: [],
-      subscribed: [],
       refused: [],
       connections: new Map(),
       mostConnections: 0,
       usualRates: new Map(),
     };
-    this.#programs.set(key, made);
-    return made;
+    this.#programs.set(key, tracked);
+    return tracked;
   }
 }
 
-/** How often a node executed and refused a command between two looks. Its counts start again when it restarts. */
-function countsSince(look: Look, before: Look, command: string): CommandCount {
-  const [now, then] = [look.commands.get(command), before.commands.get(command)];
-  return {
-    done: grownBy(now?.done, then?.done),
-    refused: grownBy(now?.refused, then?.refused),
-  };
-}
-
-const grownBy = (now = 0, then = 0): number => (now >= then ? now - then : now);
-
 /**
- * What a connection did since the last look. Servers that count the commands of each connection tell directly. On others,
- * a connection was served if it was used in the last second and its node executed the command that it sent last. The
- * count of a replica also has the writes that it received from its master, so there a refusal of that command decides.
- */
-function whatItDid(
-  client: ListedClient,
-  earlier: ListedClient | undefined,
-  counts: CommandCount | undefined,
-  isReplica: boolean,
-): 'served' | 'refused' | undefined {
-  const { blocked, command, idleSeconds, commands } = client;
-  if (blocked) return 'served';
-  if (UPKEEP.test(command)) return undefined;
-  // The first look at a node has nothing to compare with. Servers subtract whole seconds, so a connection that was used a
-  // millisecond ago has been idle for one if a new second has just begun.
-  if (!counts) return idleSeconds <= 1 ? 'served' : undefined;
-  const { done, refused } = counts;
-  if (commands !== undefined && earlier?.commands !== undefined) {
-    // After a node did not respond for a while, the commands may be from before that.
-    const isRecent = idleSeconds <= 1;
-    if (isRecent && commands > earlier.commands && (refused === 0 || done > 0)) return 'served';
-  } else if (idleSeconds === 0 && done > 0 && !(isReplica && refused > 0)) return 'served';
-  return idleSeconds === 0 && refused > 0 ? 'refused' : undefined;
-}
-
-/**
- * Prolongs the last period on the same node if there was no break since, or begins another.
+ * Prolongs the last period of the same part on the same node if there was no break since, or begins another.
  * @param previousLook undefined if the node did not respond since
  */
 function extended(spans: readonly Span[], now: Span, previousLook: number | undefined): Span[] {
-  const i = spans.findLastIndex(({ node }) => node === now.node);
+  const i = spans.findLastIndex(({ node, part }) => node === now.node && part === now.part);
   const last = spans[i];
   if (!last || (previousLook ?? now.from) - last.to > JOINED_MS)
     return [...spans, { ...now, commands: now.commands && 0 }].slice(-MOST_SPANS);
   const commands =
     last.commands === undefined || now.commands === undefined ? undefined : last.commands + now.commands;
-  return spans.with(i, { ...last, to: now.to, commands });
+  const connections = Math.max(last.connections, now.connections);
+  return spans.with(i, { ...last, to: now.to, commands, connections });
 }
 
-function withRefusals(spans: readonly RefusedSpan[], look: Look, before: Look): RefusedSpan[] {
-  const all = [...spans];
-  for (const [code, count] of look.refusals) {
-    const times = grownBy(count, before.refusals.get(code));
-    if (times === 0) continue;
-    const i = all.findLastIndex((span) => span.code === code && span.node === look.node);
+/** @param isRefused whether a connection of the program sent a command that was refused, and none that was executed */
+function withRefusals(
+  spans: RefusedSpan[],
+  before: Look,
+  { node, at }: Look,
+  { refusals }: Growth,
+  blames: readonly Blame[],
+  isRefused: boolean,
+): RefusedSpan[] {
+  let all = spans;
+  for (const [code, times] of refusals) {
+    const blame = blames.find((one) => one.code === code);
+    if (!blame && (!isRefused || code === 'NOSCRIPT')) continue;
+    const kind = blame ? (blame.isDoubtful ? 'doubtful' : 'failing') : 'redirected';
+    const i = all.findLastIndex((span) => span.code === code && span.node === node && span.kind === kind);
     const last = all[i];
-    if (last && before.at - last.to <= JOINED_MS)
-      all[i] = { ...last, to: look.at, times: last.times + times };
-    else all.push({ node: look.node, code, from: look.at, to: look.at, times });
+    all =
+      last && before.at - last.to <= RECURRING_MS
+        ? all.with(i, {
+            ...last,
+            to: at,
+            times: last.times + times,
+            gapMs: Math.max(last.gapMs, at - last.to),
+          })
+        : [...all, { node, code, kind, seenAt: at, from: blame?.from ?? before.at, to: at, times, gapMs: 0 }];
   }
-  return all.slice(-MOST_SPANS);
+  return all.length > MOST_SPANS ? all.slice(-MOST_SPANS) : all;
 }

@@ -123,7 +123,8 @@ export class Writer {
       try {
         master ??= await this.search();
         const key = this.key(this.acknowledged);
-        const set = ['SET', key, this.value(this.acknowledged), 'EX', String(KEYS_LIVE_S)];
+        // Servers count errors by command, and hardly any program uses this one.
+        const set = ['PSETEX', key, String(KEYS_LIVE_S * 1000), this.value(this.acknowledged)];
         await this.#ways.run(master, set, WRITE_MS);
         this.#acknowledge();
         await sleep(PACE_MS);
@@ -260,7 +261,7 @@ async function disconnectWriters(master: NodeConnection): Promise<void> {
   // A server that refuses these commands may keep that one key until it expires.
   const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], ANSWER_MS);
   const kills = (typeof list === 'string' ? parseClientList(list) : [])
-    .filter(({ name, command }) => name === OWN_CLIENT_NAME && command === 'set')
+    .filter(({ name, command }) => name === OWN_CLIENT_NAME && command === 'psetex')
     .map(({ id }) => ['CLIENT', 'KILL', 'ID', id.slice(0, id.indexOf(' '))]);
   if (kills.length > 0) await master.batch(kills, ANSWER_MS);
 }

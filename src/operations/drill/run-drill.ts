@@ -25,10 +25,10 @@ import { topologyHealth } from '../../domain/topology-health';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { explained } from '../node-handle';
-import { ProgramObserver } from '../observe-programs';
 import { persistenceOf } from '../persistence';
 import { NotYet, waitUntil } from '../wait';
 import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
+import { DrillPrograms } from './drill-programs';
 import { restoreSettings, settingsOf, settingsToCompare } from './drill-settings';
 import { FaultWitness } from './fault-witness';
 import { beginFault, continueFault, endFault, recordOf } from './inject-fault';
@@ -50,13 +50,14 @@ export async function planPossibleDrill(
   topology: TopologySnapshot,
   node: NodeSnapshot,
   fault: Fault,
+  holdMs?: number,
 ): Promise<DrillPlan> {
   const persistence = await persistenceOf(monitor, { node, topology });
   const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
   const timeout = isInCluster
     ? (await settingsOf(monitor, node)).config?.get('cluster-node-timeout')
     : undefined;
-  const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined);
+  const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
   if (!('steps' in plan))
     throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan));
   if (fault === 'kill' || fault === 'restart')
@@ -67,6 +68,7 @@ export async function planPossibleDrill(
 /**
  * Breaks a node on purpose while clients write, restores it, and measures what the clients noticed. However it ends,
  * the fault is undone and the clients' keys are deleted.
+ * @param holdMs as in the plan
  * @returns the result; its events are only those of the drill itself
  * @throws Failure, also if the fault had no effect; Cancelled
  */
@@ -76,14 +78,15 @@ export async function drill(
   nodeId: string,
   fault: Fault,
   work: DrillWork,
+  holdMs?: number,
 ): Promise<DrillReport> {
   const topology = await monitor.askAll(topologyId);
   const node = topology?.nodes.find((n) => n.id === nodeId);
   if (!topology || !node) throw new Failure(text('This node no longer exists.'));
-  const plan = await planPossibleDrill(monitor, topology, node, fault);
+  const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
   const clients = new DrillClients(monitor, topology, plan);
-  const programs = new ProgramObserver(monitor, topologyId, { throughContainers: !disconnects(fault) });
+  const programs = new DrillPrograms(monitor, topology, plan);
   const witness = new FaultWitness(monitor, topology, plan);
   const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
   // Sentinels save their settings themselves.
@@ -101,25 +104,26 @@ export async function drill(
     work.step(text('Writing to {0}', plan.written.map((ref) => ref.name).join(', ')));
     await programs.start();
     await clients.begin(work.signal);
+    await programs.seeWorking(work.signal);
     const { at, from, lastedMs, events } = await breakNode(
       monitor,
       record,
       plan,
-      clients,
+      { clients, programs },
       witness,
       work,
     ).finally(async () => {
       if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
     });
     const trouble = await waitForRecovery(monitor, topology, clients, work);
-    const impacts = await programs.settled(at, work.signal, work.report);
+    const outcomes = await programs.settled(at, work);
     work.step(text('Checking the written keys'));
     const { shape, victim, rescue, pausesInstead } = plan;
     const result = { shape, fault, victim, rescue, at, lastedMs, ...(await clients.end(from)), trouble };
     return {
       ...result,
       events,
-      programs: impacts,
+      programs: outcomes(result.felt),
       settings,
       remarks,
       ...(pausesInstead && { pausesInstead }),
@@ -138,16 +142,17 @@ export async function drill(
   }
 }
 
-/** Breaks the node until clients can write again, or for the planned maximum. */
+/** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
 async function breakNode(
   monitor: EngineMonitor,
   record: DrillRecord,
   plan: DrillPlan,
-  clients: DrillClients,
+  { clients, programs }: { readonly clients: DrillClients; readonly programs: DrillPrograms },
   witness: FaultWitness,
   work: DrillWork,
 ) {
   const { begin, end } = faultWords(plan);
+  await programs.beforeFault();
   const at = Date.now();
   const from = performance.now();
   const events: Occurrence[] = [];
@@ -163,20 +168,26 @@ async function breakNode(
     const begun = plan.fault === 'restart' ? from : performance.now();
     await witness.confirm(work.signal);
     const confirmed = performance.now();
+    let rescuedAt: number | undefined;
     for (let beforeMs = 0; ; ) {
       throwIfCancelled(work.signal);
       witness.assertLasting();
       const lastedMs = performance.now() - begun;
       const writingMs = Math.min(clients.calmMs, performance.now() - confirmed);
-      const rescued = plan.rescue.kind === 'failover' && writingMs >= CALM_MS;
-      if (rescued || lastedMs >= plan.atMostMs) break;
-      work.report(howTheyAre(clients));
+      if (plan.rescue.kind === 'failover' && writingMs >= CALM_MS) rescuedAt ??= performance.now() - CALM_MS;
+      // A script ends by itself after the planned time.
+      const isOverdue = lastedMs >= plan.atMostMs && (rescuedAt === undefined || plan.fault === 'busy');
+      const waiting =
+        rescuedAt === undefined ? howTheyAre(clients) : programs.awaited(at, performance.now() - rescuedAt);
+      if (isOverdue || !waiting) break;
+      work.report(waiting);
       await continueFault(monitor, record, plan.victim, { beforeMs, lastedMs }, work);
       beforeMs = lastedMs;
     }
   } catch (error) {
     throw explained(begin(plan.victim.name), error);
   } finally {
+    programs.beforeUndoing();
     if (end) work.step(end(plan.victim.name));
     add(
       await endFault(monitor, record, work).catch((error: unknown) => {

@@ -32,6 +32,7 @@ export const programs: readonly ProgramImpact[] = [
     node: 'sessions-6379',
     ending: 'refused',
     refusals: [{ node: 'sessions-6379', code: 'READONLY', times: 735 }],
+    lostWrites: 0,
   },
   {
     name: '',
@@ -46,8 +47,27 @@ export const programs: readonly ProgramImpact[] = [
     node: 'sessions-6380',
     ending: undefined,
     refusals: [],
+    lostWrites: 0,
   },
 ];
+
+/** A program that kept using a frozen master. */
+export const hungProgram: ProgramImpact = {
+  name: 'shop',
+  library: 'ioredis 6.0.0',
+  user: 'default',
+  host: '172.30.4.1',
+  connections: 1,
+  perSecond: 10,
+  outcome: 'back',
+  silentMs: 37_200,
+  fromMs: -120,
+  node: 'sessions-6380',
+  ending: undefined,
+  refusals: [],
+  lostWrites: 371,
+  hung: true,
+};
 
 /** A report on programs without a drill, as an entry in the activity. */
 export const watched: TimelineEntry = {

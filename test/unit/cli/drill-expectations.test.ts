@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { expectationsOf, junitReport } from '../../../src/cli/drill-expectations';
+import { holdOf } from '../../../src/cli/drill-verdict';
 import { duration } from '../../../src/cli/options';
 import type { ClientImpact, DrillReport } from '../../../src/domain/drill/drill-result';
+import { checkedHold } from '../../../src/domain/drill/hold';
+import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
 import { text } from '../../../src/domain/text';
 
 const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
@@ -75,4 +78,49 @@ test('a wait that exceeds the limit is not rounded down to it', () => {
 
 test.each(['1e99', '-1', '', '9'.repeat(400)])('"%s" is refused as a duration', (given) => {
   expect(() => duration(given)).toThrow(/^[^\n]+$/);
+});
+
+const program = (name: string, changes: Partial<ProgramImpact> = {}): ProgramImpact => ({
+  ...{ name, library: '', user: 'default', host: 'h', connections: 1, perSecond: 10, node: 'shop-2' },
+  ...{ outcome: 'back', silentMs: 3000, fromMs: 0, ending: undefined, refusals: [], lostWrites: 0 },
+  ...changes,
+});
+
+const withPrograms: DrillReport = {
+  ...drill([impact(900, 0)]),
+  programs: [
+    program('good'),
+    program('slow', { silentMs: 5001 }),
+    program('lossy', { lostWrites: 7 }),
+    program('unsure', { possiblyLostWrites: 2 }),
+    program('idle', { outcome: 'idle' }),
+  ],
+};
+
+test('programs fail a drill only if they were expected to survive, and then also if that is uncertain', () => {
+  expect(failures(withPrograms, { maxOutage: 1000, maxLost: 0 })).toEqual([undefined, undefined, undefined]);
+  expect(failures(withPrograms, { maxProgramOutage: 5000 }).slice(1)).toEqual([
+    undefined,
+    'it was interrupted for 5.001 s; the limit is 5.0 s',
+    'back on shop-2; interrupted for 3.0 s; lost 7 acknowledged writes',
+    'back on shop-2; interrupted for 3.0 s; may have lost up to 2 writes',
+  ]);
+  expect(failures(drill([impact(0, 0)]), { maxProgramOutage: 5000 })[1]).toMatch(/^none was working/);
+});
+
+test('JUnit has one case for each program, which only passes if the program survived', () => {
+  const counts = (limits: Parameters<typeof expectationsOf>[1]) =>
+    /<testsuite .* (tests.*) time=/.exec(
+      junitReport('shop', withPrograms, expectationsOf(withPrograms, limits)),
+    )?.[1];
+  expect(counts({})).toBe('tests="6" failures="0" errors="0" skipped="3"');
+  expect(counts({ maxProgramOutage: 5000 })).toBe('tests="6" failures="3" errors="0" skipped="1"');
+});
+
+test('a fault is held for as long as programs may take, within its limit', () => {
+  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => holdOf({ maxProgramOutage }));
+  expect(limits.map(checkedHold)).toEqual([20_000, 60_000, 600_000]);
+  expect(checkedHold(holdOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
+  for (const wrong of [-1, 2 ** 31, Number.NaN, '5s', null])
+    expect(() => checkedHold(wrong)).toThrow('from 0 to 10 min');
 });

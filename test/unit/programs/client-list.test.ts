@@ -28,6 +28,7 @@ test('CLIENT LIST: who is connected, with which library, and what they did', () 
     host: '127.0.0.1',
     kind: 'normal',
     blocked: false,
+    closing: false,
     command: 'client|list',
     ageSeconds: 12,
     idleSeconds: 3,

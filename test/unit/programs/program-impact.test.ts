@@ -1,68 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { type ListedClient, OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
+import { OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
 import { programAdvice } from '../../../src/domain/programs/program-advice';
 import {
   isProgramImpact,
   type ProgramImpact,
-  programImpacts,
   programName,
   programRow,
   programsOutcome,
 } from '../../../src/domain/programs/program-impact';
-import { isProgram, ProgramLog } from '../../../src/domain/programs/program-log';
+import { isProgram } from '../../../src/domain/programs/program-log';
 import { render } from '../../../src/domain/text';
-
-const AT = 1_000_000;
-
-const client = (changes: Partial<ListedClient>): ListedClient => ({
-  id: '1 10.0.0.9:1',
-  name: 'api',
-  library: 'ioredis 6.0.0',
-  user: 'default',
-  host: '10.0.0.9',
-  kind: 'normal',
-  blocked: false,
-  command: 'set',
-  ageSeconds: 100,
-  idleSeconds: 0,
-  commands: 0,
-  ...changes,
-});
-
-interface Moment {
-  readonly clients: readonly ListedClient[];
-  /** Executed and refused SETs of the node so far. */
-  readonly sets?: readonly [done: number, refused: number];
-}
-
-/** What the nodes say four times a second, from 2 s before the event to 10 s after it; undefined: no reply. */
-function observe(nodes: Readonly<Record<string, (ms: number) => Moment | undefined>>): ProgramLog {
-  const log = new ProgramLog();
-  for (let ms = -2000; ms <= 10_000; ms += 250) {
-    for (const [node, at] of Object.entries(nodes)) {
-      const moment = at(ms);
-      if (!moment) {
-        log.away(node);
-        continue;
-      }
-      const [done = 0, refused = 0] = moment.sets ?? [];
-      log.add({
-        node,
-        at: AT + ms,
-        clients: moment.clients,
-        commands: new Map([['set', { done, refused }]]),
-        refusals: new Map([['READONLY', refused]]),
-      });
-    }
-  }
-  return log;
-}
-
-const impactsOf = (log: ProgramLog, shards: Readonly<Record<string, number>> = {}): ProgramImpact[] =>
-  programImpacts(log.records, { at: AT, until: AT + 10_000, shardOf: (node) => shards[node] ?? 0 });
-
-/** Ten commands a second since the beginning. */
-const sent = (ms: number, from = -2000) => Math.max(0, Math.round((ms - from) / 100));
+import { client, impactsOf, observe, sent } from './looks';
 
 describe('a program whose master is replaced', () => {
   test('was silent until the other node served it', () => {
@@ -78,7 +26,7 @@ describe('a program whose master is replaced', () => {
     expect(api).toMatchObject({ outcome: 'back', node: 'b', silentMs: 4375, fromMs: -250 });
     expect(
       programRow(api as ProgramImpact).map((cell) => (typeof cell === 'string' ? cell : render(cell))),
-    ).toEqual(['api', '1 · ioredis 6.0.0 · from 10.0.0.9', '10 per second', '4.4 s', 'back on b', '']);
+    ).toEqual(['api', '1 · ioredis 6.0.0 · from 10.0.0.9', '10 per second', '4.4 s', '0', 'back on b', '']);
     expect(render(programsOutcome([api as ProgramImpact]))).toBe(
       'All your programs came back, the last one after 4.4 s.',
     );
@@ -118,10 +66,13 @@ describe('a program whose master is replaced', () => {
     expect(api).toMatchObject({ outcome: 'gone', ending: 'refused', node: 'a' });
     expect(api?.refusals).toEqual([{ node: 'a', code: 'READONLY', times: 100 }]);
     expect(api?.perSecond).toEqual(counts ? expect.closeTo(10, 0) : undefined);
-    const [advice = ''] = programAdvice([api as ProgramImpact], 'sentinel').map((one) => render(one));
-    expect(advice).toBe(
-      'api: it uses a fixed address. Let it ask the sentinels for the master. Options of ioredis 6.0.0: sentinels, name.',
+    const [advice] = programAdvice([api as ProgramImpact], 'sentinel');
+    expect(advice && render(advice.what)).toBe(
+      'api: it uses a fixed address. Let it ask the sentinels for the master.',
     );
+    expect(advice?.code).toEqual([
+      { library: 'ioredis', line: expect.stringContaining('new Redis({ sentinels,') },
+    ]);
   });
 
   test('ends, or waits forever for a reply', () => {
@@ -218,7 +169,9 @@ test('a worker of BullMQ is named after its queue', () => {
   };
   expect(words('bull:ZW1haWxz')).toBe('BullMQ queue emails');
   expect(words('bull:ZW1haWxzMg==:w:one')).toBe('BullMQ queue emails2');
-  expect(words('bull:fight')).toBe('bull:fight');
+  expect(words('{jobs}:ZW1haWxz')).toBe('BullMQ queue emails');
+  expect(words('app:prod:e2J9:qe')).toBe('BullMQ queue {b}');
+  for (const name of ['bull:fight', 'api:prod', 'shop:worker-1', 'shop:main']) expect(words(name)).toBe(name);
 });
 
 test('a stored impact is recognized, anything else is not', () => {

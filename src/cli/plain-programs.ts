@@ -1,0 +1,26 @@
+import { adviceFor } from '../domain/programs/program-advice';
+import {
+  type ProgramImpact,
+  programName,
+  programSummary,
+  programVerdict,
+} from '../domain/programs/program-impact';
+import type { Shape } from '../domain/spec';
+import { text } from '../domain/text';
+import type { ProgramResult } from './library-types';
+import { say } from './output';
+
+export const programLabel = (program: ProgramImpact): string => say(text('{0}', programName(program)));
+
+/** What an event meant for the user's programs, for other programs. */
+export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape): ProgramResult[] =>
+  programs.map((program) => ({
+    ...program,
+    label: programLabel(program),
+    verdict: programVerdict(program),
+    summary: say(programSummary(program)),
+    lostWrites: program.lostWrites,
+    possiblyLostWrites: program.possiblyLostWrites ?? 0,
+    hung: program.hung ?? false,
+    advice: adviceFor(program, shape).map(({ what, code }) => ({ what: say(what), code })),
+  }));

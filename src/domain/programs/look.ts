@@ -1,0 +1,57 @@
+import type { CommandCount, ListedClient } from '../parse/client-list';
+
+/** What one data node said about its clients at one moment. */
+export interface Look {
+  /** Name of the node. */
+  readonly node: string;
+  /** When it was asked and when it answered, ms since 1970. */
+  readonly askedAt: number;
+  readonly at: number;
+  readonly isMaster: boolean;
+  /** A master and its replicas have the same. */
+  readonly replicationId: string;
+  readonly clients: readonly ListedClient[];
+  readonly commands: ReadonlyMap<string, CommandCount>;
+  /** How often it has refused commands so far, by code. */
+  readonly refusals: ReadonlyMap<string, number>;
+  /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */
+  readonly lackingScripts: ReadonlySet<string> | undefined;
+}
+
+/** Shorter breaks between two looks mean nothing: looks are up to this far apart on a busy machine. ms */
+export const JOINED_MS = 600;
+
+/** Commands with which libraries set up and check connections. They are no sign that a program works. */
+export const isUpkeep = (command: string): boolean =>
+  /^(?:NULL|hello|auth|ping|echo|select|info|role|command|readonly|quit|reset|client|config|cluster|acl|memory|latency|slowlog|module)(?:\||$)/.test(
+    command,
+  );
+
+/** What a node has counted between two looks. */
+export interface Growth {
+  readonly hasRestarted: boolean;
+  readonly commands: ReadonlyMap<string, CommandCount>;
+  /** Only the codes that occurred. */
+  readonly refusals: ReadonlyMap<string, number>;
+}
+
+export function growthBetween(before: Look, look: Look): Growth {
+  // Each look sends INFO, so its count only falls if the node has restarted and counts anew.
+  const infos = ({ commands }: Look): number => commands.get('info')?.done ?? 0;
+  const base = infos(look) < infos(before) ? undefined : before;
+  const grownBy = (now: number, then = 0): number => (now >= then ? now - then : now);
+  return {
+    hasRestarted: base === undefined,
+    commands: new Map(
+      [...look.commands].map(([name, { done, refused }]) => {
+        const then = base?.commands.get(name);
+        return [name, { done: grownBy(done, then?.done), refused: grownBy(refused, then?.refused) }];
+      }),
+    ),
+    refusals: new Map(
+      [...look.refusals]
+        .map(([code, count]) => [code, grownBy(count, base?.refusals.get(code))] as const)
+        .filter(([, times]) => times > 0),
+    ),
+  };
+}

@@ -1,0 +1,76 @@
+// Programs fail a drill, run the lines that its report advises, and pass the next one. Their own logs are the judge.
+import { expect, test } from 'vitest';
+import type { Spec } from '../../../src/domain/spec';
+import { quickFailover } from '../create/bed';
+import { layGround } from '../data-safety/ground';
+import { currentRedisPy } from './current-redis-py';
+import { drillWith, printComparison } from './drill-with-programs';
+import type { Recipe } from './own-log';
+
+const { create } = layGround();
+
+const LIBRARIES = ['ioredis', 'node-redis', 'redis-py'] as const;
+
+const ofEach = (kind: string, recipe: Partial<Recipe>): Recipe[] =>
+  LIBRARIES.map((library) => ({ name: `${library}-${kind}`, library, ...recipe }));
+
+const ON_IOREDIS: readonly Recipe[] = [
+  { name: 'bullmq', library: 'ioredis', work: 'queue' },
+  { name: 'subscriber', library: 'ioredis', work: 'subscribe' },
+];
+
+async function expectCured(
+  shape: Spec['shape'],
+  changes: Partial<Spec>,
+  fault: string,
+  recipes: readonly Recipe[],
+) {
+  const fresh = async () => (await create(shape, 'redis:8.6', changes)).name;
+  const before = await drillWith(await fresh(), fault, 3, recipes);
+  printComparison(before);
+  expect(before.filter(({ truth }) => truth.fine).map(({ recipe }) => recipe.name)).toEqual([]);
+  // For clusters, the advice is also to update redis-py.
+  const pythonPath = shape === 'cluster' ? await currentRedisPy() : undefined;
+  const cured = before.map(({ recipe, rows }) => {
+    const code = rows.flatMap(({ advice }) => advice.flatMap((one) => one.code));
+    return {
+      ...recipe,
+      pythonPath,
+      cure: code.filter(({ library }) => library === recipe.library).map(({ line }) => line),
+    };
+  });
+  const after = await drillWith(await fresh(), fault, 20, cured);
+  printComparison(after);
+  for (const { recipe, truth, rows } of after) {
+    const what = `${recipe.name} with ${recipe.cure?.join(' and ')}`;
+    expect.soft(truth, what).toMatchObject({ fine: true });
+    expect.soft([...new Set(rows.map(({ verdict }) => verdict))], what).toEqual(['survived']);
+  }
+}
+
+const LONG = { timeout: 300_000 };
+
+test('a frozen master under sentinels', LONG, () =>
+  expectCured('sentinel', { ...quickFailover(2000), clients: 'host' }, 'freeze', [
+    // node-redis follows the sentinels by default.
+    ...ofEach('plain', {}).filter(({ library }) => library !== 'node-redis'),
+    ...ON_IOREDIS,
+    ...ofEach('script', { work: 'script' }),
+    ...ofEach('fixed', { fixed: true }),
+  ]),
+);
+
+test('a frozen master of a cluster', LONG, () =>
+  expectCured('cluster', { nodeTimeoutMs: 2000, clients: 'host' }, 'freeze', [
+    ...ofEach('plain', {}),
+    ...ON_IOREDIS,
+    ...ofEach('script', { work: 'script' }),
+    ...ofEach('fixed', { fixed: true }),
+  ]),
+);
+
+test('a program that a broken connection ends', LONG, () =>
+  expectCured('replication', { replicas: 0, persistence: 'aof' }, 'kill', [
+    { name: 'unhandled', library: 'node-redis', fixed: true, unhandled: true },
+  ]),
+);

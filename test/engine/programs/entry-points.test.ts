@@ -1,0 +1,83 @@
+import { readFileSync } from 'node:fs';
+import { Cluster } from 'ioredis';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { startTopology } from '../../../src/cli/library';
+import { cli } from '../cli/command-line';
+import { Scratch } from '../connection-code/client-programs';
+import { commandOf, type Recipe } from './own-log';
+
+const scratch = new Scratch();
+afterAll(() => scratch.dispose());
+
+const CLUSTER = ['--shape', 'cluster', '--image', 'redis:8.6', '--set', 'nodeTimeoutMs=1000'];
+
+const shop: Recipe = { name: 'shop', library: 'ioredis' };
+
+test('run --drill fails a program that loses writes, and says what to change', async () => {
+  const junit = scratch.file('drill.xml', '');
+  const { code, stdout } = await cli(
+    'run',
+    ...CLUSTER,
+    '--drill',
+    'freeze',
+    '--hold',
+    '2s',
+    '--junit',
+    junit,
+    '--',
+    ...commandOf(shop),
+  );
+  expect(stdout).toMatch(/✖ shop survives: hung until the fault was undone;.* lost \d+ acknowledged writes/);
+  expect(stdout).toContain('\n    slotsRefreshInterval: 2000\n');
+  expect(readFileSync(junit, 'utf8')).toMatch(/name="shop survives".*\n\s*<failure /);
+  expect(code).toBe(1);
+});
+
+test('run --drill passes a program that survives, prints only JSON, and stops the program', async () => {
+  const cured = commandOf({ ...shop, cure: ['slotsRefreshInterval: 2000'] });
+  const { code, stdout } = await cli('run', ...CLUSTER, '--drill', 'freeze', '--json', '--', ...cured);
+  // It shares the command's standard error, which has been closed by now.
+  expect(JSON.parse(stdout).programs).toMatchObject([{ name: 'shop', verdict: 'survived', outcome: 'back' }]);
+  expect(code).toBe(0);
+});
+
+test('run --drill proves nothing about a program that has ended', async () => {
+  const single = ['--replicas', '0', '--image', 'redis:8.6'];
+  const { code, stderr } = await cli('run', ...single, '--drill', 'freeze', '--', process.execPath, '-e', '');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('exited with 0 before the drill began')]);
+});
+
+test('the limits of a drill are refused without one', async () => {
+  const { code, stderr } = await cli('run', '--max-lost', '0', '--', 'true');
+  expect([code, stderr]).toEqual([2, expect.stringContaining("'--max-lost' needs '--drill <fault>'")]);
+});
+
+test('the library tells about a client of the test itself, also with users', async () => {
+  await using redis = await startTopology({
+    shape: 'cluster',
+    image: 'valkey/valkey:9.1',
+    nodeTimeoutMs: 1000,
+    auth: 'users',
+  });
+  const redisOptions = { connectionName: 'shop', username: 'app', password: redis.password };
+  const client = new Cluster(redis.nodes, { redisOptions }).on('error', () => {});
+  const counts: number[] = [];
+  const load = setInterval(
+    () =>
+      client.incr('b').then(
+        (count) => counts.push(count),
+        () => {},
+      ),
+    100,
+  );
+  onTestFinished(() => {
+    clearInterval(load);
+    client.disconnect();
+  });
+  const { programs, lostWrites } = await redis.drill({ fault: 'freeze', holdMs: 2000 });
+  const lost = counts.length - (counts.at(-1) ?? 0);
+  expect(lost).toBeGreaterThan(0);
+  expect(programs).toMatchObject([{ name: 'shop', verdict: 'failed', hung: true }]);
+  expect(Math.abs((programs[0]?.lostWrites ?? 0) - lost)).toBeLessThanOrEqual(1);
+  expect(lostWrites).toBe(0);
+});

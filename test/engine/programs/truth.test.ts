@@ -1,0 +1,80 @@
+// Holds the report of a drill against what real programs have logged, and against the data.
+import { expect, test } from 'vitest';
+import { requireContainerAddresses } from '../../lab/container-addresses';
+import { CORE, DOCKER } from '../core';
+import { quickFailover } from '../create/bed';
+import { layGround } from '../data-safety/ground';
+import { type Compared, drillWith, printComparison } from './drill-with-programs';
+import type { Recipe } from './own-log';
+
+const { create } = layGround();
+
+const PROGRAMS: readonly Recipe[] = [
+  { name: 'ioredis', library: 'ioredis' },
+  { name: 'node-redis', library: 'node-redis' },
+  { name: 'bullmq', library: 'ioredis', work: 'queue' },
+  { name: 'subscriber', library: 'ioredis', work: 'subscribe' },
+  { name: 'script', library: 'ioredis', work: 'script' },
+  { name: 'redis-py', library: 'redis-py' },
+];
+
+const WAIT_TOLERANCE_MS = 1500;
+
+function expectTruth(all: readonly Compared[]): void {
+  printComparison(all);
+  for (const { recipe, truth, rows } of all) {
+    const { name, work } = recipe;
+    expect.soft(rows.length, `rows of ${name}`).toBe(work === 'queue' ? 2 : 1);
+    const verdicts = rows.map(({ verdict }) => verdict);
+    if (truth.fine) expect.soft([...new Set(verdicts)], name).toEqual(['survived']);
+    else expect.soft(verdicts, name).toContain('failed');
+    expect
+      .soft(
+        rows.some(({ outcome }) => outcome === 'gone'),
+        `${name} is gone`,
+      )
+      .toBe(truth.dead);
+    const lost = rows.reduce((sum, { lostWrites = Number.NaN }) => sum + lostWrites, 0);
+    // A job takes several writes. A write whose reply was under way when the master failed is seen by nobody.
+    if (work === 'queue' && truth.lost > 0)
+      expect.soft(lost, `lost by ${name}`).toBeGreaterThanOrEqual(truth.lost);
+    else
+      expect
+        .soft(Math.abs(lost - truth.lost), `lost by ${name}`)
+        .toBeLessThanOrEqual(Math.min(truth.lost, 1));
+    const waitMs = Math.max(...rows.map(({ silentMs }) => silentMs));
+    expect.soft(Math.abs(waitMs - truth.waitMs), `wait of ${name}`).toBeLessThanOrEqual(WAIT_TOLERANCE_MS);
+  }
+}
+
+test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', CORE, async () => {
+  const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
+  const careful: Recipe = { name: 'careful', library: 'ioredis', cure: ['slotsRefreshInterval: 500'] };
+  const some = PROGRAMS.filter(({ name }) => name === 'ioredis' || name === 'script');
+  const all = await drillWith(t.name, 'freeze', 3, [...some, careful]);
+  expectTruth(all);
+  expect(all.map(({ truth }) => [truth.lost > 0, truth.dead, truth.fine])).toEqual([
+    [true, false, false],
+    [expect.any(Boolean), true, false],
+    [false, false, true],
+  ]);
+});
+
+for (const [shape, fault, image] of [
+  ['sentinel', 'kill', 'redis:8.6'],
+  ['sentinel', 'freeze', 'redis:7.0'],
+  ['sentinel', 'disconnect', 'valkey/valkey:9.1'],
+  ['cluster', 'kill', 'redis:8.0'],
+  ['cluster', 'freeze', 'valkey/valkey:8.1'],
+  ['cluster', 'disconnect', 'redis:8.6'],
+] as const)
+  test(
+    `${shape}, ${fault}, ${image}: the report agrees with the logs of six programs`,
+    fault === 'disconnect' ? DOCKER : {},
+    async () => {
+      const quick = shape === 'sentinel' ? quickFailover(2000) : { nodeTimeoutMs: 2000 };
+      const t = await create(shape, image, { ...quick, clients: 'containers' });
+      await requireContainerAddresses(t.nodes);
+      expectTruth(await drillWith(t.name, fault, 10, PROGRAMS));
+    },
+  );

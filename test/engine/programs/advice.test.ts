@@ -25,17 +25,17 @@ async function expectCured(
   fault: string,
   recipes: readonly Recipe[],
 ) {
+  // For clusters, the advice is also to update redis-py.
+  const python = shape === 'cluster' ? await currentRedisPy() : undefined;
   const fresh = async () => (await create(shape, 'redis:8.6', changes)).name;
   const before = await drillWith(await fresh(), fault, 3, recipes);
   printComparison(before);
   expect(before.filter(({ truth }) => truth.fine).map(({ recipe }) => recipe.name)).toEqual([]);
-  // For clusters, the advice is also to update redis-py.
-  const pythonPath = shape === 'cluster' ? await currentRedisPy() : undefined;
   const cured = before.map(({ recipe, rows }) => {
     const code = rows.flatMap(({ advice }) => advice.flatMap((one) => one.code));
     return {
       ...recipe,
-      pythonPath,
+      python,
       cure: code.filter(({ library }) => library === recipe.library).map(({ line }) => line),
     };
   });

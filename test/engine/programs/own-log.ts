@@ -15,8 +15,8 @@ export interface Recipe {
   readonly fixed?: boolean;
   /** Whether it has no handler for errors. */
   readonly unhandled?: boolean;
-  /** Where redis-py is, if not among Debian's packages. */
-  readonly pythonPath?: string | undefined;
+  /** Debian's if omitted. */
+  readonly python?: string | undefined;
   /** Lines of advice, which it runs as they are. */
   readonly cure?: readonly string[];
 }
@@ -38,7 +38,7 @@ const DEAD_MS = 3000;
 
 export const commandOf = (recipe: Recipe): [string, ...string[]] =>
   recipe.library === 'redis-py'
-    ? [PYTHON, join(__dirname, 'logging-program.py'), JSON.stringify(recipe)]
+    ? [recipe.python ?? PYTHON, join(__dirname, 'logging-program.py'), JSON.stringify(recipe)]
     : [process.execPath, join(__dirname, 'logging-program.mjs'), JSON.stringify(recipe)];
 
 /** A program in a process of its own, which ends with the test. */
@@ -54,7 +54,7 @@ export class LoggingProgram {
     this.recipe = recipe;
     const [program, ...args] = commandOf(recipe);
     const child = spawn(program, args, {
-      env: { ...process.env, ...variables, PYTHONPATH: recipe.pythonPath },
+      env: { ...process.env, ...variables },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.stop = () => child.kill('SIGKILL');
@@ -66,7 +66,7 @@ export class LoggingProgram {
       else this.#lastError = words.join(' ');
     });
     createInterface(child.stderr).on('line', (line) => {
-      if (line.includes('Error')) this.#lastError = line;
+      if (/^\w*Error/.test(line)) this.#lastError = line;
     });
   }
 

@@ -4,7 +4,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { infoOf, keyCounts, listOf, runIn, type Server, scanKeys, sum, tryIn } from '../backup/keyspace';
+import { infoOf, keyCounts, runIn, type Server, scanKeys, sum, tryIn } from '../backup/keyspace';
 import { librariesOf } from '../backup/restore-functions';
 import { ownConnection } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
@@ -119,8 +119,9 @@ async function differsAtRest(pair: Pair, db: number, key: Buffer): Promise<boole
   const [copy] = await digestsOf(replica, db, [key]);
   // Fields of a hash expire without a write.
   const [again] = await digestsOf(master, db, [key]);
-  const [, , untouched, left] = await runIn(master, db, [['MULTI'], ['PING'], ['EXEC'], ['PTTL', key]]);
-  if (!original || !copy || !again || listOf(untouched).length === 0) return false;
+  // The transaction is empty, because a server that is out of memory queues no command.
+  const [, untouched, left] = await runIn(master, db, [['MULTI'], ['EXEC'], ['PTTL', key]]);
+  if (!original || !copy || !again || !Array.isArray(untouched)) return false;
   if (isSameDigest(original, copy) || !isSameDigest(original, again)) return false;
   if (copy.value !== 'none') return true;
   const isExpiring = Number(left) >= 0 && Number(left) < EXPIRING_MS;

@@ -46,7 +46,7 @@ async function whileSending<T>(
 
 test.each([
   ['redis:8.0', []],
-  ['redis:8.6', ['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']],
+  ['valkey/valkey:9.1', ['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']],
 ])(
   'a single server keeps writes that its new version cannot replay: %s starts from a snapshot with %j',
   async (image, extraConfig) => {

@@ -18,8 +18,8 @@ export const MOST_MEGABYTES = 2 ** 33 - 1;
 /** A sentinel accepts more, but reads its settings as 32-bit numbers when it starts again (sentinel.c, `atoi`). */
 const MOST_FOR_SENTINELS = 2 ** 31 - 1;
 
-/** A master votes only if twice the node timeout has passed since its last vote, which at first is in 1970. ms */
-const LONGEST_NODE_TIMEOUT_MS = 800_000_000_000;
+/** A replica asks for votes only four node timeouts after its last attempt, which at first is in 1970. ms */
+const LONGEST_NODE_TIMEOUT_MS = 400_000_000_000;
 
 /** How much of a user's line a problem quotes, characters. */
 const QUOTED_LENGTH = 80;

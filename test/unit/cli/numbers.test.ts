@@ -45,7 +45,7 @@ const LARGEST: Readonly<Record<Shape, Readonly<Record<string, number>>>> = {
   },
   cluster: {
     ...{ replicas: 32, firstPort: 55_530, maxmemoryMb: 2 ** 33 - 1, masters: 50, replicasPerMaster: 32 },
-    nodeTimeoutMs: 800_000_000_000,
+    nodeTimeoutMs: 400_000_000_000,
   },
 };
 

@@ -41,7 +41,8 @@ journey('kill a master under Sentinel while a program writes, and read what it f
   await workbench.notification(/Clients have been waiting for/).waitFor();
   await me.picture('4-waiting');
   // The report opens by itself.
-  await dashboard.report.getByRole('heading', { name: /^No writes for \d/ }).waitFor();
+  await dashboard.report.getByRole('heading', { name: 'node-redis-unhandled did not come back.' }).waitFor();
+  await dashboard.report.getByText(/^The test clients of the drill could not write for \d/).waitFor();
   await dashboard.report.getByText('The sentinels wait for a reply').waitFor();
   await dashboard.report.getByText('They elect a leader').waitFor();
   await me.picture('5-report');
@@ -51,7 +52,7 @@ journey('kill a master under Sentinel while a program writes, and read what it f
 
   // It can be read again at any time.
   await dashboard.inReport('Back to the dashboard').click();
-  const outcome = dashboard.happened(`${master.name} was killed: clients could not write for`);
+  const outcome = dashboard.happened(`${master.name} was killed. node-redis-unhandled did not come back.`);
   await outcome.waitFor();
   await dashboard.program('node-redis-unhandled', 'not seen since').waitFor();
   await dashboard.program('ioredis', topology.name).waitFor();

@@ -213,7 +213,7 @@ test('a write that is still under way cannot arrive after the keys of a drill we
   const writer = new ClientConnections(bed.monitor, true);
   const cleaner = new ClientConnections(bed.monitor, true);
   const id = String(await writer.run(master, ['CLIENT', 'ID'], 5000));
-  await writer.run(master, ['SET', 'drill:0', '0'], 5000);
+  await writer.run(master, ['PSETEX', 'drill:0', '60000', '0'], 5000);
   await removeKeys(t, 'drill', cleaner);
   expect(await bed.run(master, 'CLIENT', 'LIST', 'ID', id)).toBe('');
   writer.close();

@@ -61,6 +61,9 @@ const READ: Readonly<Record<string, (key: string) => string>> = {
   x: (key) => `XRANGE ${key} - +`,
 };
 
+/** Valkey 9.1 runs MSETEX on a master that does not have the slot. No client can ever read such a key. */
+const isReadable = (entry: string): boolean => entry !== '' && !entry.includes(' MOVED ');
+
 /** Each key with its value and its time of expiry, sorted. */
 export async function contentsOf(server: Server): Promise<string[]> {
   const keys = (await send(server, ['KEYS ?:*'])).filter(Boolean);
@@ -73,7 +76,7 @@ export async function contentsOf(server: Server): Promise<string[]> {
     .join(' ')
     .split('---')
     .map((entry) => entry.trim())
-    .filter(Boolean)
+    .filter(isReadable)
     .sort();
 }
 

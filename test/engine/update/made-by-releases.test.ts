@@ -93,11 +93,15 @@ test.each([
     expect(topologies).toHaveLength(3);
     for (const [i, { id, name, nodes, activity }] of topologies.entries()) {
       const topology = await readTopology(app, name);
+      // A change drops the fields that a shape does not have, such as the ports that `Bed` gives to every spec.
+      const isKept = ([field]: [string, unknown]) =>
+        !changes || field !== 'firstSentinelPort' || topology.shape === 'sentinel';
+      const spec = Object.fromEntries(Object.entries({ ...specs[i], ...changes }).filter(isKept));
       expect(topology).toMatchObject({
         id,
         origin: 'created',
         state: 'complete',
-        spec: { ...specs[i], ...changes },
+        spec,
       });
       expect(topology.nodes.map((node) => node.id)).toEqual(nodes);
       assertChecks(await verifyTopology(app, topology, true, work()));

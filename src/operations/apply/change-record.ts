@@ -7,7 +7,6 @@ import type { ApplyPlan } from '../../domain/apply/apply-plan';
 import type { OperationContext } from '../../domain/operation-context';
 import type { Spec } from '../../domain/spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { askedNow } from '../migration/migrate';
 
 /** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */
 export class ChangeRecord {
@@ -62,7 +61,7 @@ export class ChangeRecord {
 
   async #write(update: (spec: Spec) => Spec, unfinished: UnfinishedChange | undefined): Promise<void> {
     const { monitor, plan, operation } = this;
-    const topology = await askedNow(monitor, plan.topology.id);
+    const topology = await monitor.query(plan.topology.id, { retry: true });
     const spec = update(topology.spec ?? plan.goal.current);
     const nodes = topology.nodes.map(({ name }) => name);
     await operation.proveLock?.();

@@ -8,7 +8,6 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { isMigratingAtomically } from '../migration/atomic';
-import { askedNow } from '../migration/migrate';
 import { remainingNodes } from '../node-handle';
 import { COPY_DATA_MS } from '../scaling/join-cluster';
 import { NotYet, waitUntil } from '../wait';
@@ -29,7 +28,7 @@ export async function prepareApply(
   earlier?: ApplyPlan,
 ): Promise<ApplyPlan> {
   await monitor.relist();
-  const asked = await askedNow(monitor, topologyId);
+  const asked = await monitor.query(topologyId, { retry: true });
   const topology = asked.unfinishedChange?.rebalance
     ? await onceSlotsRest(monitor, topologyId, operation)
     : asked;
@@ -56,11 +55,11 @@ export function onceSlotsRest(
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     for (const { name, role, connection } of await remainingNodes(
       monitor,
-      await askedNow(monitor, topologyId),
+      await monitor.query(topologyId, { retry: true }),
     ))
       if (role === 'master' && (await isMigratingAtomically(connection)))
         return new NotYet(`${name} is migrating slots`);
-    const topology = await askedNow(monitor, topologyId);
+    const topology = await monitor.query(topologyId, { retry: true });
     // Open slots do not settle by themselves.
     const isSpreading = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
     return isSpreading ? new NotYet('the nodes disagree about the owners of slots') : topology;

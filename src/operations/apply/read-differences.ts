@@ -6,7 +6,6 @@ import type { ApplyRequest } from '../../domain/apply/wanted-spec';
 import type { OperationContext } from '../../domain/operation-context';
 import { parseServerVersion } from '../../domain/server-version';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { askedNow } from '../migration/migrate';
 import { readRunning } from './read-running';
 import { trySettings } from './try-settings';
 
@@ -21,7 +20,7 @@ export async function compareWithServers(
   request: ApplyRequest,
   operation: OperationContext,
 ): Promise<readonly Difference[]> {
-  const topology = await askedNow(monitor, topologyId);
+  const topology = await monitor.query(topologyId, { retry: true });
   const goal = goalOf(topology, request);
   const [facts] = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
   const server = facts && parseServerVersion(`${facts.product} server v=${facts.version}`);

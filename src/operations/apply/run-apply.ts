@@ -26,7 +26,6 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { announceFor } from '../announce-endpoints';
 import { PROOF_MS } from '../create/create-topology';
 import { finishMigration } from '../migration/close-migration';
-import { askedNow } from '../migration/migrate';
 import { moveSlots } from '../migration/move-slots';
 import type { Migrations } from '../migration/running-migrations';
 import { explained, isData, type NodeHandle, remainingNodes } from '../node-handle';
@@ -148,7 +147,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
 }
 
 async function resize(run: Run): Promise<Text[]> {
-  const topology = await askedNow(run.monitor, run.plan.topology.id);
+  const topology = await run.monitor.query(run.plan.topology.id, { retry: true });
   demandSteady(topology);
   // Finishing a migration may have emptied another shard.
   const released = releasedNodes(topology);
@@ -212,7 +211,7 @@ async function migrating(
 
 /** With the roles that they have now. @throws Failure unless all respond */
 async function allNodes({ monitor, plan }: Run): Promise<NodeHandle[]> {
-  const topology = await askedNow(monitor, plan.topology.id);
+  const topology = await monitor.query(plan.topology.id, { retry: true });
   demandSteady(topology);
   return remainingNodes(monitor, withoutReleased(topology));
 }
@@ -229,7 +228,11 @@ async function readBack(run: Run): Promise<void> {
   const whole = { shape: goal.wanted.shape, name: masterNameOf(goal.wanted) };
   // Without test writes, which the new settings may rule out.
   assertChecks(await checkTopology(whole, await allNodes(run), PROOF_MS, operation.signal, false));
-  const topology = { ...(await askedNow(monitor, id)), spec: goal.wanted, unfinishedChange: undefined };
+  const topology = {
+    ...(await monitor.query(id, { retry: true })),
+    spec: goal.wanted,
+    unfinishedChange: undefined,
+  };
   demandSteady(topology);
   const rest = planApply(
     await readRunning(monitor, topology, settings),

@@ -243,8 +243,7 @@ async function waitForRecovery(
   const usual = topologyHealth(before).level;
   const end = Date.now() + WELL_AGAIN_MS;
   for (;;) {
-    const now = await monitor.askAll(before.id);
-    if (!now) throw new Failure(text('This topology no longer exists.'));
+    const now = await monitor.query(before.id);
     const { level, sentence } = topologyHealth(now);
     if ((level === 'ok' || level === usual) && clients.calmMs >= CALM_MS) return undefined;
     if (Date.now() >= end || work.signal.aborted) return sentence;

@@ -79,8 +79,7 @@ async function removeWhenPossible(
 ): Promise<void> {
   const connections = new ClientConnections(monitor, true);
   const removed = async () => {
-    const topology = await monitor.askAll(topologyId);
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = await monitor.query(topologyId);
     return removeKeys(topology, prefix, connections).catch(
       (error: unknown) => new NotYet(errorMessage(error)),
     );

@@ -37,8 +37,7 @@ export async function runFailover(
   vet?: FailoverContext['vet'],
 ): Promise<FailoverOutcome> {
   await monitor.connect();
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const plan = planFailover(topology, nodeId);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));

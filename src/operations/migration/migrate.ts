@@ -128,7 +128,7 @@ async function confirmOwners(
   outcome: MigrationResult['outcome'],
 ): Promise<number> {
   for (const end = performance.now() + AGREE_MS; ; await sleep(50)) {
-    const topology = await askedNow(monitor, topologyId);
+    const topology = await monitor.query(topologyId, { retry: true });
     const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
     const open = openSlots({ ...topology, nodes: masters }).length;
     const problem =
@@ -286,11 +286,3 @@ export class MigrationCounter {
     return Math.round(((this.#keysTotal - this.keysDone) * passed) / keys);
   }
 }
-
-/**
- * The current state of a topology as reported by its nodes. If one is unreachable, all are asked once more, because a
- * connection may just have ended.
- * @throws Failure when it is gone
- */
-export const askedNow = (monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> =>
-  monitor.query(topologyId, { retry: true });

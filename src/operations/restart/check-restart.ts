@@ -35,7 +35,7 @@ import { interruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
 import { changedConfig, nodesLacking, readConfig, reportedValues } from './node-config';
 import { returnOf } from './predecessor';
-import { currentTopology, settledTopology } from './settled-topology';
+import { settledTopology } from './settled-topology';
 import { OVERRIDDEN, Rejected, type Trial, type TrialServer, withTrialServer } from './trial-server';
 
 /**
@@ -50,7 +50,7 @@ export async function checkRestart(
   operation: OperationContext,
 ): Promise<RestartCheck> {
   const engine = await monitor.connect();
-  const found = await currentTopology(monitor, topologyId);
+  const found = await monitor.query(topologyId, { relist: true });
   demandOwn(found);
   if (change.image !== undefined) {
     await fetchImage(engine, change.image, operation);

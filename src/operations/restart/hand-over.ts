@@ -19,7 +19,7 @@ import { makeMaster, redirect, StepLog, saveConfigurations } from '../failover/s
 import { connectNodes, nodeHandles } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { serverFile } from './node-config';
-import { currentTopology, SETTLED_MS, staysAway } from './settled-topology';
+import { SETTLED_MS, staysAway } from './settled-topology';
 
 /**
  * Not empty while a master hands over. It tells our unfinished failover from roles that a user has arranged. It is
@@ -98,14 +98,14 @@ export async function finishHandOver(
   operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const [old] = await interruptedMasters(engine, await currentTopology(monitor, topologyId));
+  const [old] = await interruptedMasters(engine, await monitor.query(topologyId, { relist: true }));
   if (!old) return;
   const what = text('Finishing the interrupted failover of {0}', old.name);
   operation.step(what);
   const topology = await waitUntil(
     what,
     async () => {
-      const now = await currentTopology(monitor, topologyId);
+      const now = await monitor.query(topologyId, { relist: true });
       const away = now.nodes.find(staysAway);
       if (away)
         throw new Failure(text('{0} cannot be changed while {1} is not responding', now.name, away.name), {

@@ -29,7 +29,7 @@ import { nodesLacking } from './node-config';
 import { ReplicaDiffers } from './rejected-commands';
 import { BackedOut, type Restarted, restartAll } from './restart-all';
 import { DataNotLoaded, settleContainers } from './restart-node';
-import { currentTopology, SETTLED_MS } from './settled-topology';
+import { SETTLED_MS } from './settled-topology';
 import { trialPurpose } from './trial-server';
 
 export interface RestartOutcome extends Restarted {
@@ -51,7 +51,7 @@ export async function rollingRestart(
   checked?: RestartCheck,
 ): Promise<RestartOutcome> {
   await monitor.connect();
-  const found = await currentTopology(monitor, topologyId);
+  const found = await monitor.query(topologyId, { relist: true });
   demandOwn(found);
   const unfinished = text('The rolling restart of {0} was not finished', found.name);
   try {
@@ -61,7 +61,7 @@ export async function rollingRestart(
       : await checkRestart(monitor, topologyId, change, operation);
     if (!settings)
       throw new Failure(unfinished, { why: 'a node has stopped', remedies: ['retry', 'openDashboard'] });
-    const topology = await currentTopology(monitor, topologyId);
+    const topology = await monitor.query(topologyId, { relist: true });
     const pending = await nodesLacking(monitor, topology, change, settings);
     const backup = await backUp(monitor, topology, change, operation);
     const carried: Text[] = [];
@@ -98,7 +98,7 @@ async function recover(
   const engine = await monitor.connect();
   await removeUnstarted(engine, trialPurpose(topology.id));
   await settleContainers(engine, topology, operation);
-  const stopped = stoppedNodes(await currentTopology(monitor, topology.id)).map(({ id }) => id);
+  const stopped = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
   if (stopped.length > 0) await startNodes(monitor, stopped, operation);
   await finishHandOver(monitor, topology.id, operation);
 }
@@ -135,7 +135,7 @@ async function readBack(
   settings: Readonly<Record<string, string>>,
   operation: OperationContext,
 ): Promise<void> {
-  const topology = await currentTopology(monitor, topologyId);
+  const topology = await monitor.query(topologyId, { relist: true });
   operation.step(text('Checking {0}', topology.name));
   const lacking = await nodesLacking(monitor, topology, change, settings);
   const names = topology.nodes.filter(({ id }) => lacking.has(id)).map(({ name }) => name);

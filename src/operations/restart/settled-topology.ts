@@ -12,14 +12,6 @@ export const SETTLED_MS = 60_000;
 /** The limit that includes full synchronizations. ms */
 const SYNCED_MS = 1_800_000;
 
-/** @throws Failure */
-export async function currentTopology(monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> {
-  await monitor.relist();
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
-  return topology;
-}
-
 /** Whether waiting for a node is pointless. */
 export const staysAway = ({ container }: NodeSnapshot): boolean =>
   container.state !== 'running' || container.cutOffFrom !== undefined;
@@ -44,7 +36,7 @@ export function settledTopology(
   const next = text('Use {0}, then apply the change again.', userAction('repair'));
   let busyAt = Date.now();
   const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const topology = await currentTopology(monitor, id);
+    const topology = await monitor.query(id, { relist: true });
     const why = unsettled(topology, pending);
     if (why === undefined) return topology;
     if (topology.nodes.some(isBusy)) busyAt = Date.now();

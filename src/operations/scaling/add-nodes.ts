@@ -54,8 +54,7 @@ export async function addNodes(
   { slotsFollow = false }: AdditionOptions = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
-  const topology = await monitor.askAll(plan.topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(plan.topologyId);
   const obstacle = additionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('{0} cannot be extended now: {1}', topology.name, obstacle));
   const of = plan.request.kind === 'replica' ? plan.request.of : undefined;
@@ -227,8 +226,7 @@ export async function prepareAddition(
   request: AdditionRequest,
 ): Promise<AdditionPlan> {
   const engine = await monitor.connect();
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const refuse = (why: Failure['what']) =>
     new Failure(text('{0} cannot be extended now: {1}', topology.name, why));
   const obstacle = additionObstacle(topology, request);

@@ -21,7 +21,6 @@ import { linkUp } from '../create/configure-replication';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { agreement } from '../create/form-cluster';
 import { runFailover } from '../failover/run-failover';
-import { askedNow } from '../migration/migrate';
 import { moveSlots } from '../migration/move-slots';
 import type { Migrations } from '../migration/running-migrations';
 import {
@@ -149,8 +148,7 @@ function refuseLastCopy({ loss }: RemovalPlan, operation: Pick<OperationContext,
 
 async function fresh(monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> {
   await monitor.connect();
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   return topology;
 }
 
@@ -331,8 +329,7 @@ async function repointReplicas(
   operation: OperationContext,
 ): Promise<void> {
   if (plan.repointed.length === 0) return;
-  const topology = await monitor.askAll(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = await monitor.query(topologyId);
   const gone = new Set(plan.leavers.map((l) => l.id));
   const moving = new Set(plan.repointed.map((r) => r.id));
   const nodes = await nodeHandles(monitor, topology);
@@ -409,7 +406,7 @@ async function demandMastersSurvived(
 ): Promise<void> {
   const runId = ({ answer }: NodeSnapshot): string | undefined =>
     answer.kind === 'data' ? answer.server.runId : undefined;
-  const running = new Set((await askedNow(monitor, before.id)).nodes.map(runId));
+  const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runId));
   const lost = before.nodes
     .filter(({ container }) => !removed.some(({ containerId }) => containerId === container.id))
     .find((node) => observedRole(node) === 'master' && !running.has(runId(node)));

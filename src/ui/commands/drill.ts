@@ -28,7 +28,7 @@ export const drillCommand: Command = async (from, args) => {
   const which = text('Select a topology for the failure drill');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'switchable');
   const { monitor, log } = context;
-  const topology = (await monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await monitor.query(chosen.id);
   const node = topology.nodes.find((n) => n.id === id) ?? (await chooseVictim(topology));
   const fault = FAULTS.find((one) => one === wanted) ?? (await chooseFault(node, topology));
   const plan = await planPossibleDrill(monitor, topology, node, fault);

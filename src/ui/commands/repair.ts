@@ -4,7 +4,7 @@ import { diagnoseTopology } from '../../app/diagnose';
 import { applyRepair, planRepair, type RepairResult, shownSteps, verifyTopology } from '../../app/repair';
 import { verifyDocument } from '../../app/reports/operation-reports';
 import { diagnosticsReport } from '../../domain/diagnostics-report';
-import { Cancelled, Failure } from '../../domain/failure';
+import { Cancelled, existing, Failure } from '../../domain/failure';
 import { evaluateNow } from '../../domain/findings/evaluate-rules';
 import {
   causesIn,
@@ -154,8 +154,7 @@ async function currentFindings(
   for (let look = 1; ; look++) {
     await monitor.askAll(topologyId);
     await diagnostics.examine(topologyId);
-    const topology = diagnostics.examined(topologyId);
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = existing(diagnostics.examined(topologyId));
     const found = evaluateNow(topology, monitor.now());
     const isThere =
       typeof wanted !== 'string' || currentFinding(repairableFindings(found), wanted) !== undefined;

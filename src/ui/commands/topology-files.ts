@@ -287,7 +287,7 @@ export const saveAsFile: Command = async (from, args) => {
   const which = text('Select a topology to save as a file');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const { monitor, workspaceState } = context;
-  const topology = (await monitor.askAll(chosen.id)) ?? chosen;
+  const topology = await monitor.query(chosen.id);
   const name = `${topology.name}${FILE_ENDING}`;
   const uri = await window.showSaveDialog({
     defaultUri: Uri.joinPath(firstFolder(), name),

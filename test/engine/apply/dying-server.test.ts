@@ -5,7 +5,6 @@ import { Failure } from '../../../src/domain/failure';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import type { Text } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
-import { currentTopology } from '../../../src/operations/restart/settled-topology';
 import { deleteBackupsOf } from '../../search/backups';
 import { node, quickFailover, work } from '../create/bed';
 import { isMaster } from '../restart/checked-data';
@@ -14,7 +13,7 @@ import { atNewPoint } from './interrupt';
 
 const bed = new ApplyBed();
 const request = only({ image: 'redis:8.0', extraConfig: ['hz 20'] });
-const roles = async () => (await currentTopology(bed.monitor, bed.id)).nodes.map(observedRole);
+const roles = async () => (await bed.monitor.query(bed.id, { relist: true })).nodes.map(observedRole);
 
 /** @returns the failure that the kill has caused, if any */
 async function applyAndKill(
@@ -39,7 +38,7 @@ async function applyAndKill(
 }
 
 async function startAll(): Promise<void> {
-  const topology = await currentTopology(bed.monitor, bed.id);
+  const topology = await bed.monitor.query(bed.id, { relist: true });
   await (await proposeNodeAction(bed.app, topology, 'start', [])).run(work());
   await expect.poll(roles, { timeout: 30_000 }).not.toContain(undefined);
 }

@@ -1,3 +1,4 @@
+import { usualName } from './config/directives';
 /** How a running server is configured. Contains passwords, so it must not be shown, logged or stored. */
 export interface ServerSettings {
   /** Undefined if the server refuses CONFIG. */
@@ -34,8 +35,8 @@ export function sameRules(a: readonly string[], b: readonly string[]): boolean {
 export function differingSettings(a: ServerSettings, b: ServerSettings): string[] {
   const isShared = (name: string): boolean => Boolean(a.config?.has(name) && b.config?.has(name));
   const isAlias = (name: string): boolean => {
-    const current = name.replace('slave', 'replica').replace('ziplist', 'listpack');
-    return current !== name && isShared(current);
+    const current = usualName(name);
+    return current !== name.toLowerCase() && isShared(current);
   };
   return [...(a.config ?? [])]
     .filter(([name, value]) => isShared(name) && !isAlias(name) && b.config?.get(name) !== value)

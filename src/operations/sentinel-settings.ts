@@ -1,7 +1,7 @@
 import type { Engine } from '../docker/engine';
 import { readFile } from '../docker/files';
+import { directivesIn, sentinelLines } from '../domain/config/directives';
 import { parseInfo } from '../domain/parse/info';
-import { configWords } from '../domain/quoting';
 import type { NodeHandle } from './node-handle';
 
 /** Options of SENTINEL SET that no command reports. */
@@ -19,11 +19,7 @@ export async function savedMonitorOptions(
 ): Promise<string[][]> {
   const path = parseInfo(String(await sentinel.connection.run(['INFO', 'server']))).get('config_file');
   const file = path ? await readFile(engine, sentinel.containerId, path) : undefined;
-  return (file?.toString('utf8') ?? '').split('\n').flatMap((line) => {
-    if (!/^\s*sentinel\s/i.test(line)) return [];
-    const [, option = '', name, ...values] = configWords(line);
-    return name === masterName && UNREPORTED.includes(option)
-      ? [['SENTINEL', 'SET', name, option, ...values]]
-      : [];
-  });
+  return sentinelLines(directivesIn(file?.toString('utf8') ?? ''))
+    .filter(({ setting, name }) => name === masterName && UNREPORTED.includes(setting))
+    .map(({ setting, name, values }) => ['SENTINEL', 'SET', name, setting, ...values]);
 }

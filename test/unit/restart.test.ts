@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { forImage, type ImageTraits, withChange } from '../../src/domain/restart/changed-config';
+import { withChange } from '../../src/domain/config/edit';
+import { forImage, type ImageTraits } from '../../src/domain/restart/changed-config';
 import { trialConf, trialNodesConf } from '../../src/domain/restart/trial-config';
 import { defaultSpec } from '../../src/domain/spec';
 

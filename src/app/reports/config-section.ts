@@ -1,3 +1,4 @@
+import { numberIn, usualName } from '../../domain/config/directives';
 import { maskSecrets, maskValue } from '../../domain/mask';
 import { text } from '../../domain/text';
 import { note, type Section, type SectionPart } from './document';
@@ -35,7 +36,9 @@ export function changedSince(file: string, running: ReadonlyMap<string, string>)
     const name = directive.toLowerCase();
     inFile.set(name, inFile.has(name) || SEVERAL.has(name) ? undefined : value);
   }
-  return [...new Map([...knownDefaults, ...inFile])].flatMap(([directive, value]) => {
+  const named = new Set([...inFile.keys()].map(usualName));
+  const defaults = [...knownDefaults].filter(([name]) => inFile.has(name) || !named.has(name));
+  return [...new Map([...defaults, ...inFile])].flatMap(([directive, value]) => {
     const answer = running.get(directive);
     if (value === undefined || answer === undefined || normal(value) === normal(answer)) return [];
     return [
@@ -58,24 +61,10 @@ function meaningful(file: string): string[] {
     .filter((line) => line !== '' && !line.startsWith('#'));
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  b: 1,
-  k: 1000,
-  kb: 1024,
-  m: 1000 ** 2,
-  mb: 1024 ** 2,
-  g: 1000 ** 3,
-  gb: 1024 ** 3,
-};
-
 /** A value as the server would report it: unquoted, memory sizes in bytes. */
 function normal(value: string): string {
   const bare = value.trim().replace(/^(["'])(.*)\1$/, '$2');
-  const size = /^(\d+)(b|kb?|mb?|gb?)$/i.exec(bare);
-  const unit = UNITS[size?.[2]?.toLowerCase() ?? ''];
-  return size && unit !== undefined
-    ? String(Number(size[1]) * unit)
-    : bare.replace(/\s+/g, ' ').toLowerCase();
+  return String(numberIn(bare) ?? bare.replace(/\s+/g, ' ').toLowerCase());
 }
 
 /** A node's configuration file; `content` is undefined if it does not exist or cannot be read. */

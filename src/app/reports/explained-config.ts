@@ -1,4 +1,4 @@
-import { directiveOf, explainDirective } from '../../domain/explain/directives';
+import { explainDirective, settingOf } from '../../domain/explain/directives';
 import { maskCommand } from '../../domain/mask';
 import { configWords } from '../../domain/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -49,7 +49,7 @@ function sharedLines([first = [], ...others]: readonly (readonly string[])[]): s
   if (others.length === 0) return [];
   const [own, theirs] = [byDirective(first), others.map(byDirective)];
   return first.filter((line) => {
-    const directive = directiveOf(line);
+    const directive = settingOf(line);
     return theirs.every((other) => other.get(directive) === own.get(directive));
   });
 }
@@ -57,7 +57,7 @@ function sharedLines([first = [], ...others]: readonly (readonly string[])[]): s
 function byDirective(lines: readonly string[]): Map<string, string> {
   const found = new Map<string, string>();
   for (const line of lines) {
-    const directive = directiveOf(line);
+    const directive = settingOf(line);
     // Compared by words, because a server that rewrites its file adds quotes.
     found.set(directive, `${found.get(directive) ?? ''}${JSON.stringify(configWords(line))}`);
   }
@@ -74,8 +74,8 @@ function commandLine({ container }: ReadNode): SectionPart[] {
 function fileParts({ file }: ReadNode, shared: readonly string[]): SectionPart[] {
   if (!file) return [note(text('The server was started without a configuration file.'))];
   if (file.content === undefined) return [note(text('{0} could not be read.', file.path))];
-  const shown = new Set(shared.map(directiveOf));
-  const own = linesThatSay(file.content).filter((line) => !shown.has(directiveOf(line)));
+  const shown = new Set(shared.map(settingOf));
+  const own = linesThatSay(file.content).filter((line) => !shown.has(settingOf(line)));
   if (own.length === 0) return [note(text('{0} sets nothing else.', file.path))];
   return [note(text('Set by {0}:', file.path)), explained(own)];
 }

@@ -1,3 +1,4 @@
+import { linesOf } from '../config/directives';
 import { specToRepeat } from '../current-spec';
 import { sentinelViews } from '../node-health';
 import type { TopologySnapshot } from '../snapshot';
@@ -5,7 +6,7 @@ import { type Spec, USUAL_RIGHTS } from '../spec';
 import { observedRole, topologyStructure } from '../topology';
 import { type Difference, PORT_FIELDS } from './apply-plan';
 import { withoutReleased } from './plan-size';
-import { changedDirectives, linesOf } from './settings';
+import { changedDirectives } from './settings';
 import { type ApplyRequest, type Goal, NEVER_COMPARED, wantedSpec } from './wanted-spec';
 
 /** @throws Failure if the request is invalid */

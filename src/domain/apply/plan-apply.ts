@@ -1,3 +1,4 @@
+import { namesIn } from '../config/directives';
 import { announcedFor } from '../connection-code/connection-info';
 import { Failure } from '../failure';
 import { type NodeChange, pendingNodes } from '../restart/restart-plan';
@@ -19,7 +20,6 @@ import { differencesFrom, goalOf } from './differences';
 import { planSize, releasedNodes, withoutReleased } from './plan-size';
 import {
   changedDirectives,
-  directivesIn,
   FIELD_OF_DIRECTIVE,
   isTighter,
   memoryLoss,
@@ -92,7 +92,7 @@ export function concernedDirectives(
     .filter(([, field]) => concerns(field) && (field !== 'nodeTimeoutMs' || wanted.shape === 'cluster'))
     .map(([directive]) => directive);
   const extra = concerns('extraConfig') ? [...current.extraConfig, ...wanted.extraConfig] : [];
-  return directivesIn([...ofFields, ...extra, ...(topology.unfinishedChange?.directives ?? [])]);
+  return namesIn([...ofFields, ...extra, ...(topology.unfinishedChange?.directives ?? [])]);
 }
 
 /**

@@ -1,6 +1,6 @@
+import { directivesIn, linesOf, namesIn, sets, valueIn } from '../config/directives';
 import { redisConf } from '../create/server-config';
 import { formatBytes } from '../format';
-import { configWords } from '../quoting';
 import type { Memory } from '../room';
 import type { ServerVersion } from '../server-version';
 import type { Spec } from '../spec';
@@ -44,38 +44,18 @@ export const SENTINEL_OPTIONS = [
   ['parallelSyncs', 'parallel-syncs'],
 ] as const;
 
-const directiveOf = (line: string): string => configWords(line)[0]?.toLowerCase() ?? '#';
-
-/** The directives that some lines set, in alphabetical order. */
-export const directivesIn = (lines: readonly string[]): string[] =>
-  [...new Set(lines.map(directiveOf))].filter((name) => !name.startsWith('#')).sort();
-
-export const linesOf = (directive: string, lines: readonly string[]): string[] =>
-  lines.filter((line) => directiveOf(line) === directive);
-
-/** What some lines say about a directive, regardless of spacing and quotes. */
-export const valueIn = (directive: string, lines: readonly string[]): string =>
-  linesOf(directive, lines)
-    .map((line) =>
-      configWords(line)
-        .slice(1)
-        .map((word) => word || '""')
-        .join(' '),
-    )
-    .join(', ');
-
 /** The lines that a new data node would have for some directives. */
 export function settingLines(spec: Spec, server: ServerVersion, directives: readonly string[]): string[] {
   const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const conf = redisConf(spec, spec.firstPort, { password: undefined }, server, timeout);
-  return conf.split('\n').filter((line) => directives.includes(directiveOf(line)));
+  return conf.split('\n').filter((line) => sets(line, directives));
 }
 
 /** A guess at what a server reports for a directive, which is right for the usual spellings. */
 export function literalSetting(name: string, all: readonly string[]): WantedSetting {
   const lines = linesOf(name, all);
-  const words = lines
-    .flatMap((line) => configWords(line).slice(1))
+  const words = directivesIn(lines.join('\n'))
+    .flatMap(([, ...values]) => values)
     .join(' ')
     .trim();
   const value = words.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
@@ -86,7 +66,7 @@ export const wantedValue = ({ name, value, lines }: WantedSetting): string => va
 
 /** The directives whose extra lines were added, changed or removed. */
 export const changedDirectives = ({ extraConfig: from }: Spec, { extraConfig: to }: Spec): string[] =>
-  directivesIn([...from, ...to]).filter((name) => valueIn(name, from) !== valueIn(name, to));
+  namesIn([...from, ...to]).filter((name) => valueIn(name, from) !== valueIn(name, to));
 
 /** Whether one `maxmemory` leaves less room than another; 0 is no limit. */
 export const isTighter = (limit: number, than: number): boolean => limit > 0 && (than === 0 || limit < than);

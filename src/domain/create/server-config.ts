@@ -1,5 +1,6 @@
+import { directivesIn, lastOf } from '../config/directives';
 import { HOST_NAME } from '../connection-code/connection-info';
-import { configString, configWords } from '../quoting';
+import { configString } from '../quoting';
 import { type Login, passwordForSentinels, type Secrets } from '../secrets';
 import { atLeast, type ServerVersion } from '../server-version';
 import { type Shape, type Spec, USUAL_RIGHTS } from '../spec';
@@ -75,10 +76,8 @@ export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server:
 }
 
 /** The password set in a configuration file; undefined if there is none. */
-export function passwordIn(conf: string): string | undefined {
-  const [line] = /^\s*requirepass\s.*$/im.exec(conf) ?? [];
-  return line === undefined ? undefined : configWords(line)[1];
-}
+export const passwordIn = (conf: string): string | undefined =>
+  lastOf('requirepass', directivesIn(conf))?.[0];
 
 /** The command that tells a sentinel how to log in to the servers of a master name. */
 export function setLogin(masterName: string, { user, password }: Login): string[] {

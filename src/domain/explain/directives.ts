@@ -1,16 +1,15 @@
-import { configWords } from '../quoting';
+import { directivesIn, usualName } from '../config/directives';
 import { type Text, text } from '../text';
 
-/** The directive that a configuration line sets, in its usual spelling: `replicaof`, `sentinel monitor`. */
-export function directiveOf(line: string): string {
-  const [first = '', second = ''] = configWords(line.toLowerCase());
-  const name = first === 'sentinel' ? `${first} ${second}` : first;
-  return name.replace('slave', 'replica').replace('primary', 'master');
+/** What a line sets, in its usual spelling: `replicaof`, `sentinel monitor`. */
+export function settingOf(line: string): string {
+  const [name = '', second = ''] = directivesIn(line)[0] ?? [];
+  return usualName(name === 'sentinel' ? `${name} ${second}` : name);
 }
 
 /** What the directive of a configuration line does; undefined if it is neither one that we write nor a common one. */
 export function explainDirective(line: string): Text | undefined {
-  const directive = directiveOf(line);
+  const directive = settingOf(line);
   if (Object.hasOwn(MEANINGS, directive)) return MEANINGS[directive];
   return /^(search|ts|bf|cf|vset)-|\./.test(directive) ? text('A setting of a module.') : undefined;
 }

@@ -1,4 +1,5 @@
 import { isAddress } from '../addresses';
+import { usualName } from '../config/directives';
 import { isBelow } from '../evidence';
 import type { RedisCommand } from '../failover/failover-plan';
 import { hasFixedAddress } from '../findings/containers';
@@ -131,8 +132,6 @@ function findLine(
   content: string,
   name: string,
 ): (Required<Setting> & { readonly number: number }) | undefined {
-  const canonical = (words: string) =>
-    words.toLowerCase().replace('slave', 'replica').replace('primary', 'master');
   const { length } = name.split(' ');
   return content
     .split('\n')
@@ -142,7 +141,7 @@ function findLine(
       values: words.slice(length),
       number: i + 1,
     }))
-    .findLast((line) => canonical(line.name) === canonical(name));
+    .findLast((line) => usualName(line.name) === usualName(name));
 }
 
 /** A file that is not mounted from the host comes from the image or a start script. */

@@ -2,7 +2,6 @@ import { withoutBundled } from '../bundled-modules';
 import { dataUserLines, sentinelUserLines } from '../create/acl';
 import type { ServerVersion } from '../server-version';
 import { type Spec, USUAL_RIGHTS } from '../spec';
-import type { ConfigChange } from './restart-plan';
 
 /** What a configuration file has to take into account about an image. */
 export interface ImageTraits {
@@ -11,29 +10,6 @@ export interface ImageTraits {
   readonly modulePaths: readonly string[];
   /** The lines that load those which its entry point does not load. */
   readonly moduleConf: string;
-}
-
-export const directiveOf = (line: string): string => line.trim().split(/\s/, 1)[0]?.toLowerCase() ?? '';
-
-/** CONFIG REWRITE saves a setting under its current name, whichever one the user wrote. */
-const currentName = (directive: string): string =>
-  directive.replace('slave', 'replica').replace('ziplist', 'listpack');
-
-export const linesOf = (conf: string, directive: string): string[] =>
-  conf.split('\n').filter((line) => currentName(directiveOf(line)) === currentName(directive));
-
-export const changedDirectives = ({ remove, add }: ConfigChange): string[] =>
-  [...new Set([...remove, ...add.map(directiveOf)])].filter((name) => /^[a-z]/.test(name));
-
-/** Applying a change twice gives the same file. */
-export function withChange(conf: string, { remove, add }: ConfigChange): string {
-  const [removed, added] = [remove.map(currentName), add.map((line) => line.trim())];
-  const kept = conf
-    .split('\n')
-    .filter(
-      (line) => line !== '' && !removed.includes(currentName(directiveOf(line))) && !added.includes(line),
-    );
-  return [...kept, ...added, ''].join('\n');
 }
 
 /** Adapts what we wrote for one image to another: its modules, and the permissions that depend on the version. */

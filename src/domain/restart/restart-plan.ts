@@ -1,3 +1,4 @@
+import type { ConfigChange } from '../config/edit';
 import { successorIn } from '../failover/plan-failover';
 import { sentinelViews } from '../node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -9,13 +10,6 @@ export interface NodeChange {
   readonly image?: string | undefined;
   /** For data nodes only. */
   readonly config?: ConfigChange | undefined;
-}
-
-export interface ConfigChange {
-  /** Directives whose lines are removed, in lower case. */
-  readonly remove: readonly string[];
-  /** Lines to append. */
-  readonly add: readonly string[];
 }
 
 /** The result of trying a change on temporary servers. */

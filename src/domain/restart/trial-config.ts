@@ -2,7 +2,8 @@
  * A node's files, changed so that a temporary server with the same identity contacts no other node. Having no network
  * is not enough: on the built-in engine, all containers share this machine's.
  */
-import { linesOf, withChange } from './changed-config';
+import { linesOf } from '../config/directives';
+import { withChange } from '../config/edit';
 
 export const TRIAL_DIR = '/trial';
 
@@ -11,9 +12,9 @@ const PLACE = ['port', 'tls-port', 'cluster-port', 'bind', 'bind-source-addr', '
 
 /** @param port for plain connections; TLS gets the next one */
 export function trialConf(conf: string, port: number): string {
-  const tls = linesOf(conf, 'tls-port').length > 0 ? [`tls-port ${port + 1}`] : [];
+  const tls = linesOf('tls-port', conf).length > 0 ? [`tls-port ${port + 1}`] : [];
   const isolated = conf
-    .replace(/^sentinel (known-|myid ).*$/gm, '')
+    .replace(/^sentinel (known-|myid ).*\n?/gm, '')
     .replace(/^(sentinel monitor \S+) \S+ \d+/gm, `$1 127.0.0.1 ${port}`)
     .replace(/^((?:tls-\S+|unixsocket) "?)\/data\//gm, `$1${TRIAL_DIR}/`);
   return withChange(isolated, { remove: PLACE, add: [`port ${port}`, ...tls, `dir ${TRIAL_DIR}`] });

@@ -1,4 +1,4 @@
-import { configWords } from '../../domain/quoting';
+import { type Directive, directivesIn, lastOf, sentinelLines } from '../../domain/config/directives';
 import type { Login } from '../../domain/secrets';
 import type { Persistence } from '../../domain/spec';
 
@@ -39,12 +39,8 @@ export interface Monitored {
  */
 export function readConfiguration(content: string): Configuration {
   const directives = directivesIn(content);
-  const last = (...names: string[]) =>
-    directives
-      .filter(([name]) => names.includes(name))
-      .at(-1)
-      ?.slice(1);
-  const [host = '', at] = last('replicaof', 'slaveof') ?? [];
+  const last = (name: string) => lastOf(name, directives);
+  const [host = '', at] = last('replicaof') ?? [];
   const masterPort = parsePort(at);
   const [appendOnlyFolder = 'appendonlydir'] = last('appenddirname') ?? [];
   const [appendOnlyName = 'appendonly.aof'] = last('appendfilename') ?? [];
@@ -60,10 +56,8 @@ export function readConfiguration(content: string): Configuration {
     folder: last('dir')?.[0],
     persistence: last('include') ? undefined : persistenceIn(last('appendonly')?.[0], last('save')?.[0]),
     tls: tlsIn(directives),
-    monitors: directives.flatMap(([sentinel, monitor, name = '', ip = '', port]) =>
-      sentinel === 'sentinel' && monitor?.toLowerCase() === 'monitor'
-        ? [{ name, ip, port: Number(port) }]
-        : [],
+    monitors: sentinelLines(directives).flatMap(({ setting, name, values: [ip = '', port] }) =>
+      setting === 'monitor' ? { name, ip, port: Number(port) } : [],
     ),
   };
 }
@@ -74,16 +68,7 @@ function persistenceIn(appendOnly: string | undefined, save: string | undefined)
   return save === '' ? 'none' : 'rdb';
 }
 
-/** The first word of a line, in lower case, and the words that follow. */
-export type Directive = readonly [name: string, ...values: string[]];
-
-/** Splits a configuration's lines into words, without comments. */
-export function directivesIn(content: string): Directive[] {
-  return content.split('\n').flatMap((line): Directive[] => {
-    const [name = '', ...values] = configWords(line);
-    return name === '' || name.startsWith('#') ? [] : [[name.toLowerCase(), ...values]];
-  });
-}
+export { type Directive, directivesIn };
 
 /** A valid port number, or undefined. 0 is also undefined, since it disables the port. */
 export function parsePort(value: string | undefined): number | undefined {
@@ -99,7 +84,7 @@ function loginOf(directives: readonly Directive[]): Login | undefined {
   const users = directives.flatMap(([what, name = '', ...rules]) =>
     what === 'user' ? [{ name, rules }] : [],
   );
-  const value = (name: string) => directives.filter((d) => d[0] === name).at(-1)?.[1] || undefined;
+  const value = (name: string) => lastOf(name, directives)?.[0] || undefined;
   const standard = users.find((u) => u.name === 'default');
   const isOff = standard?.rules.includes('off');
   const plain = value('requirepass') ?? (standard && passwordAmong(standard.rules));
@@ -113,7 +98,7 @@ function loginOf(directives: readonly Directive[]): Login | undefined {
       return { user: name, password };
   }
   return (
-    pair(value('masteruser') ?? value('primaryuser'), value('masterauth') ?? value('primaryauth')) ??
+    pair(value('masteruser'), value('masterauth')) ??
     pair(sentinelOwn(directives, 'sentinel-user'), sentinelOwn(directives, 'sentinel-pass'))
   );
 }
@@ -122,7 +107,7 @@ function loginOf(directives: readonly Directive[]): Login | undefined {
 const passwordAmong = (rules: readonly string[]) => rules.find((rule) => rule.startsWith('>'))?.slice(1);
 
 const sentinelOwn = (directives: readonly Directive[], name: string) =>
-  directives.filter((d) => d[0] === 'sentinel' && d[1]?.toLowerCase() === name).at(-1)?.[2];
+  sentinelLines(directives).findLast(({ setting }) => setting === name)?.name;
 
 const pair = (user: string | undefined, password: string | undefined): Login | undefined =>
   user === undefined || password === undefined ? undefined : { user, password };
@@ -163,7 +148,7 @@ interface OwnFiles {
 
 /** Reads the TLS settings (redis.conf, "TLS/SSL"), or returns undefined if there are none. */
 export function tlsIn(directives: readonly Directive[]): TlsDirectives | undefined {
-  const last = (name: string) => directives.filter((d) => d[0] === name).at(-1)?.[1] || undefined;
+  const last = (name: string) => lastOf(name, directives)?.[0] || undefined;
   const at = last('tls-port');
   if (at === undefined && last('tls-cert-file') === undefined) return undefined;
   const isOpen = at !== undefined && at !== '0';

@@ -1,7 +1,8 @@
 import { readFile } from '../../docker/files';
 import type { Running } from '../../domain/apply/plan-apply';
 import { withoutReleased } from '../../domain/apply/plan-size';
-import { type NodeSettings, type Values, valueIn, type WantedSetting } from '../../domain/apply/settings';
+import type { NodeSettings, Values, WantedSetting } from '../../domain/apply/settings';
+import { valueIn } from '../../domain/config/directives';
 import { DATA_CONF } from '../../domain/create/plan-topology';
 import { monitoredName } from '../../domain/node-health';
 import { fieldsOf } from '../../domain/parse/sentinel';
@@ -39,8 +40,7 @@ export async function readRunning(
   const ofData = async ({ name, connection, containerId }: NodeHandle): Promise<NodeSettings> => {
     const values = new Map(await readConfig(connection, names));
     const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
-    for (const setting of unreported)
-      values.set(setting.name, valueIn(setting.name, String(file ?? '').split('\n')));
+    for (const setting of unreported) values.set(setting.name, valueIn(setting.name, String(file ?? '')));
     return { name, values };
   };
   const ofSentinel = async ({ name, connection }: NodeHandle): Promise<NodeSettings> => ({

@@ -1,4 +1,5 @@
-import { linesOf, settingLines, valueIn, type WantedSetting } from '../../domain/apply/settings';
+import { settingLines, type WantedSetting } from '../../domain/apply/settings';
+import { linesOf, valueIn } from '../../domain/config/directives';
 import { dataAuthLines } from '../../domain/create/server-config';
 import type { OperationContext } from '../../domain/operation-context';
 import { isDataNode } from '../../domain/restart/restart-plan';

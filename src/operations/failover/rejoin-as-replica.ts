@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readPlainFile } from '../../docker/files';
+import { withChange } from '../../domain/config/edit';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { errorMessage } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -68,11 +69,7 @@ async function rewrite(
       { ...file, path: posix.basename(configFile), content },
     ]);
   // latin1 preserves every byte: a password may not be valid UTF-8.
-  const lines = file.content
-    .toString('latin1')
-    .split('\n')
-    .filter((line) => !/^\s*(replicaof|slaveof)\s/i.test(line));
-  const content = `${lines.join('\n').trimEnd()}\nreplicaof ${master.ip} ${master.port}\n`;
-  await put(Buffer.from(content, 'latin1'));
+  const change = { remove: ['replicaof'], add: [`replicaof ${master.ip} ${master.port}`] };
+  await put(Buffer.from(withChange(file.content.toString('latin1'), change), 'latin1'));
   return () => put(file.content);
 }

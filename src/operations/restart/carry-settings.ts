@@ -1,7 +1,7 @@
+import { changedDirectives } from '../../domain/config/edit';
 import { REWRITE } from '../../domain/failover/failover-plan';
 import type { Participant } from '../../domain/failover/readiness';
 import type { OperationContext } from '../../domain/operation-context';
-import { changedDirectives } from '../../domain/restart/changed-config';
 import type { NodeChange } from '../../domain/restart/restart-plan';
 import {
   differingSettings,

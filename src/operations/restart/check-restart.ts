@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
+import { changedDirectives } from '../../domain/config/edit';
 import { REWRITE } from '../../domain/failover/failover-plan';
 import { hasOpenSlots, planFailover } from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
 import { refuseLoss } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
-import { changedDirectives } from '../../domain/restart/changed-config';
 import {
   distinctTexts,
   isDataNode,

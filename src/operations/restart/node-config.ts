@@ -2,24 +2,15 @@ import { posix } from 'node:path';
 import type { Engine } from '../../docker/engine';
 import { readFile } from '../../docker/files';
 import type { TarFile } from '../../docker/tar';
+import { directivesIn, linesOf } from '../../domain/config/directives';
+import { type ConfigChange, changedDirectives, withChange } from '../../domain/config/edit';
 import { DATA_CONF, DATA_DIR } from '../../domain/create/plan-topology';
 import { REWRITE } from '../../domain/failover/failover-plan';
 import { Failure } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import { fieldsOf } from '../../domain/parse/sentinel';
-import {
-  changedDirectives,
-  forImage,
-  type ImageTraits,
-  linesOf,
-  withChange,
-} from '../../domain/restart/changed-config';
-import {
-  type ConfigChange,
-  isDataNode,
-  type NodeChange,
-  needsImage,
-} from '../../domain/restart/restart-plan';
+import { forImage, type ImageTraits } from '../../domain/restart/changed-config';
+import { isDataNode, type NodeChange, needsImage } from '../../domain/restart/restart-plan';
 import { withMastersShardIds } from '../../domain/shard-ids';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
@@ -74,7 +65,7 @@ export async function readConfig(
   if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confName(node)));
   return {
     conf,
-    nodesConf: linesOf(conf, 'cluster-enabled').length > 0 ? await read(NODES_CONF) : undefined,
+    nodesConf: linesOf('cluster-enabled', conf).length > 0 ? await read(NODES_CONF) : undefined,
   };
 }
 
@@ -93,7 +84,7 @@ export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig)
 
 const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
   remove,
-  add: add.map((line) => Buffer.from(line).toString('latin1')),
+  add: add.map((line) => Buffer.from(line.trim()).toString('latin1')),
 });
 
 /** A node's files after a change. @param writer the image whose server wrote them, if not its own @throws Failure */
@@ -123,7 +114,7 @@ export async function changedConfig(
 async function traitsOf(engine: Engine, image: string): Promise<ImageTraits> {
   const server = await serverVersionOf(engine, image, NEVER);
   const { modules, moduleConf } = await serverStartOf(engine, image, NEVER);
-  const loaded = linesOf(moduleConf, 'loadmodule').flatMap((line) => line.split(/\s+/)[1] ?? []);
+  const loaded = directivesIn(moduleConf).flatMap(([, path]) => path ?? []);
   return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loaded] };
 }
 
@@ -156,7 +147,7 @@ export async function nodesLacking(
     return directives.some((name) =>
       name in settings
         ? values[name] !== settings[name]
-        : linesOf(conf, name).join('\n') !== linesOf(wanted, name).join('\n'),
+        : linesOf(name, conf).join('\n') !== linesOf(name, wanted).join('\n'),
     );
   };
   const lacking = new Set<string>();

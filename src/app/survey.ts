@@ -1,10 +1,10 @@
-import { diagnosticsReport } from '../domain/diagnostics-report';
 import type { Health, TopologySnapshot } from '../domain/snapshot';
 import type { Text, Translate } from '../domain/text';
 import { diagnosedHealth } from '../domain/topology-health';
 import type { Application } from './application';
 import type { Diagnosis } from './diagnose';
 import { interruptedDrillNotes } from './interrupted-drills';
+import { diagnosticsReport } from './reports/diagnostics-report';
 import { listTopologies } from './topologies';
 
 export interface Surveyed {
@@ -35,6 +35,7 @@ export function reportOf(
   translate?: Translate,
 ): string {
   const { engine } = monitor.store;
-  const at = { now: monitor.now(), engine: engine.kind === 'ready' ? engine.name : '', extension: version };
+  const on = engine.kind === 'ready' ? `Docker ${engine.version} (${engine.name})` : '';
+  const at = { now: monitor.now(), engine: on, extension: version };
   return diagnosticsReport(topology, findings, at, translate);
 }

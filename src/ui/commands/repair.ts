@@ -3,7 +3,7 @@ import { env, type MessageItem, window, workspace } from 'vscode';
 import { diagnoseTopology } from '../../app/diagnose';
 import { applyRepair, planRepair, type RepairResult, shownSteps, verifyTopology } from '../../app/repair';
 import { verifyDocument } from '../../app/reports/operation-reports';
-import { diagnosticsReport } from '../../domain/diagnostics-report';
+import { reportOf } from '../../app/survey';
 import { Cancelled, existing, Failure } from '../../domain/failure';
 import { evaluateNow } from '../../domain/findings/evaluate-rules';
 import {
@@ -78,17 +78,10 @@ export async function mayWrite({ name, shape }: TopologySnapshot): Promise<boole
 export const copyDiagnosis: Command = async (from, args) => {
   const which = text('Select a topology to copy its diagnostics');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'showable');
-  const { monitor, log, version } = context;
-  await monitor.askAll(chosen.id);
-  const { topology, findings } = await withViewProgress(log, () => diagnoseTopology(context, chosen.id));
-  const { engine } = monitor.store;
-  const at = {
-    now: monitor.now(),
-    engine: engine.kind === 'ready' ? `Docker ${engine.version} (${engine.name})` : '',
-    extension: version,
-  };
-  await env.clipboard.writeText(diagnosticsReport(topology, findings, at, translate));
-  window.setStatusBarMessage(t('Copied the diagnostics of {0}', topology.name), 3000);
+  await context.monitor.askAll(chosen.id);
+  const diagnosis = await withViewProgress(context.log, () => diagnoseTopology(context, chosen.id));
+  await env.clipboard.writeText(reportOf(context, diagnosis, translate));
+  window.setStatusBarMessage(t('Copied the diagnostics of {0}', chosen.name), 3000);
 };
 
 const LOOKS = 3;

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
+import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
 import { markdownText } from '../../../src/app/reports/document';
 import type { ContainerDetails, NodeFindings } from '../../../src/app/reports/node-report';
 import { nodeDocument } from '../../../src/app/reports/node-report';
@@ -7,7 +8,6 @@ import { verifyDocument } from '../../../src/app/reports/operation-reports';
 import { failureLines } from '../../../src/cli/advice';
 import { Output } from '../../../src/cli/output';
 import { LABEL, readNodeLabels, writeNodeLabels } from '../../../src/docker/labels';
-import { diagnosticsReport } from '../../../src/domain/diagnostics-report';
 import { errorMessage, Failure } from '../../../src/domain/failure';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { type Log, maskedLog, silentLog } from '../../../src/domain/log';

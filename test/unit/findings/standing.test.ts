@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { diagnosticsReport } from '../../../src/domain/diagnostics-report';
+import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
 import { ALL_RULES, evaluateNow, evaluateRules } from '../../../src/domain/findings/evaluate-rules';
 import { render } from '../../../src/domain/text';
 import { diagnosedHealth, shortDiagnosis } from '../../../src/domain/topology-health';

@@ -1,0 +1,132 @@
+import { describeNode, describeShape } from '../../domain/describe';
+import type { Finding, FindingSeverity } from '../../domain/findings/rule';
+import { repairText } from '../../domain/repair/repair';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { render, type Text, type Translate, text } from '../../domain/text';
+import { diagnosedHealth } from '../../domain/topology-health';
+import { type Document, markdownText, note, rows, type Section, type SectionPart } from './document';
+
+/** When and with what a diagnosis was made. */
+interface DiagnosedAt {
+  /** ms since 1970. */
+  readonly now: number;
+  readonly engine: string;
+  /** The extension's version. */
+  readonly extension: string;
+}
+
+/**
+ * A Markdown report with everything someone needs to help: versions, nodes, roles, findings with their evidence, and
+ * what each sentinel and each cluster node reports. Contains no secrets.
+ */
+export function diagnosticsReport(
+  snapshot: TopologySnapshot,
+  findings: readonly Finding[],
+  at: DiagnosedAt,
+  translate?: Translate,
+): string {
+  const made = `${new Date(at.now).toISOString()} · ${at.engine} · Topology Lab ${at.extension}`;
+  const found = findings.flatMap((finding) => findingParts(finding, snapshot));
+  const document: Document = {
+    heading: snapshot.name,
+    lead: [text('{0} · {1}', describeShape(snapshot), made), diagnosedHealth(snapshot, findings).sentence],
+    sections: [
+      { title: text('Findings'), parts: found.length > 0 ? found : [note(text('Nothing found.'))] },
+      { title: text('Nodes'), parts: [nodeTable(snapshot)] },
+      ...sentinelSections(snapshot),
+      ...clusterSections(snapshot),
+    ],
+  };
+  return markdownText(document, (words) => render(words, translate));
+}
+
+const SIGNS: Readonly<Record<FindingSeverity, string>> = { error: '✖', warning: '▲', info: '•' };
+
+const verbatim = (words: string | number): Text => text('{0}', words);
+
+function findingParts(
+  { severity, what, why, evidence, remedy, rule, causedBy }: Finding,
+  { nodes }: TopologySnapshot,
+): SectionPart[] {
+  const advice = remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes);
+  return [
+    { kind: 'heading', title: text('{0} {1}', causedBy === undefined ? SIGNS[severity] : '↳', what) },
+    note(text('{0} ({1})', why, rule)),
+    rows(...evidence.map(({ node, words }) => [verbatim(node), words] as const)),
+    note(text('{0} {1}', '→', advice)),
+  ];
+}
+
+const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
+  kind: 'grid',
+  head: [
+    text('Node'),
+    text('State'),
+    text('Server'),
+    text('Address'),
+    text('Published port'),
+    text('Container'),
+    text('Image'),
+  ],
+  rows: snapshot.nodes.map((node) => {
+    const { ip = '–', publishedPort = '–', status, image } = node.container;
+    const facts = [server(node), `${ip}:${node.port}`, publishedPort, status, image];
+    return [verbatim(node.name), describeNode(node, snapshot), ...facts.map(verbatim)];
+  }),
+});
+
+const replySection = (command: string, lines: readonly string[]): Section => ({
+  title: verbatim(command),
+  parts: [{ kind: 'lines', lines }],
+});
+
+function server({ answer }: NodeSnapshot): string {
+  return 'server' in answer ? `${answer.server.product} ${answer.server.version}` : '–';
+}
+
+function sentinelSections({ nodes }: TopologySnapshot): Section[] {
+  const lines = nodes.flatMap((node) =>
+    node.answer.kind === 'sentinel'
+      ? node.answer.views.map((v) =>
+          [
+            `${node.name}: ${v.masterName} ${v.masterIp}:${v.masterPort} ${v.flags.join(',')}`,
+            `quorum ${v.quorum}, epoch ${v.configEpoch}, replicas ${v.replicas.length}`,
+            `sentinels ${v.otherSentinels.length + 1}; ${v.quorumVerdict}`,
+          ].join('; '),
+        )
+      : [],
+  );
+  return lines.length === 0 ? [] : [replySection('SENTINEL MASTER', lines)];
+}
+
+/** CLUSTER NODES as each node reports it. Nodes with the same view share a block. */
+function clusterSections({ nodes }: TopologySnapshot): Section[] {
+  const sayings = new Map<string, string[]>();
+  for (const { name, answer } of nodes) {
+    const view = answer.kind === 'data' ? answer.cluster : undefined;
+    if (!view) continue;
+    const open = view.open.map((o) => `[${o.slot}-${o.kind === 'migrating' ? '>' : '<'}-${o.peerId}]`);
+    const lines = view.peers.map((p) => peerLine(p, p.id === view.myId ? open : []));
+    const said = lines.sort().join('\n');
+    sayings.set(said, [...(sayings.get(said) ?? []), `${name}: cluster_state:${view.state}`]);
+  }
+  return [...sayings].map(([said, names]) =>
+    replySection(`CLUSTER NODES (${names.join(', ')})`, said.split('\n')),
+  );
+}
+
+function peerLine(p: ClusterPeer, open: readonly string[]): string {
+  const flags = p.flags.filter((f) => f !== 'myself').join(',');
+  const slots = p.slots.map(([a, b]) => (a === b ? `${a}` : `${a}-${b}`));
+  const host = p.hostname === undefined ? '' : `,${p.hostname}`;
+  const link = p.linkConnected ? 'connected' : 'disconnected';
+  return [
+    `${p.id} ${p.ip}:${p.port}@${p.busPort}${host}`,
+    flags,
+    p.masterId ?? '-',
+    p.configEpoch,
+    link,
+    ...slots,
+    ...open,
+  ].join(' ');
+}

@@ -4,8 +4,11 @@ import { Failure } from '../../domain/failure';
 import { parseLog } from '../../domain/logs/parse-log';
 import { type Text, text } from '../../domain/text';
 
-/** No server writes these to the file. In one from a stranger, they would run without the usual checks. */
-const NOT_DATA = ['ACL', 'CONFIG', 'DEBUG', 'MIGRATE', 'MODULE', 'REPLICAOF', 'SHUTDOWN', 'SLAVEOF'];
+/**
+ * No server writes these to the file. In one from a stranger, they would run without the usual checks. CONFIG stays:
+ * modules call it while they load.
+ */
+const NOT_DATA = ['DEBUG', 'MIGRATE', 'MODULE', 'REPLICAOF', 'SLAVEOF'];
 
 /** The configuration of a temporary server that loads an append-only file. */
 export const REPLAY_LINES: readonly string[] = [

@@ -28,7 +28,7 @@ const run = (...command: string[]) => bed.run(bed.master(target.id), ...command)
 const state = async () => [await run('DBSIZE'), await run('GET', 'k1')];
 
 beforeAll(async () => {
-  target = await bed.create(await bed.spec('replication', 'redis:7.0', { replicas: 0 }));
+  target = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 0 }));
   const { id, name, container } = bed.master(target.id);
   const fill = (from: number, to: number) =>
     run('EVAL', `for i = ${from}, ${to} do redis.call('SET', 'k' .. i, 'old') end`, '0');
@@ -144,12 +144,12 @@ test.each<[string, () => string, string]>([
   ],
   [
     'an unknown command',
-    () => file('a.aof', command('JSON.SET', 'k1', '$', '1')),
+    () => file('a.aof', command('NOSUCH.SET', 'k1', '$', '1')),
     'the modules that wrote it',
   ],
   [
     'a command that is not about data',
-    () => file('a.aof', command('CONFIG', 'SET', 'hz', '11')),
+    () => file('a.aof', command('REPLICAOF', 'NO', 'ONE')),
     'Unknown command',
   ],
 ])('%s is refused', async (_, path, said) => {
@@ -178,7 +178,7 @@ test('files that overlap are not taken for shards', async () => {
 });
 
 test('a data folder seeds a cluster', async () => {
-  const spec = await bed.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 0 });
+  const spec = await bed.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 });
   const { id } = await bringUp(bed.app, spec, work(), '', undefined, { paths: [original] });
   bed.adopt(id);
   const sizes = await Promise.all(

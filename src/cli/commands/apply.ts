@@ -29,6 +29,7 @@ import { programLines } from '../client-report';
 import { type Invocation, perform } from '../invocation';
 import { ACCEPT_LOSS, DRY_RUN, example, whole } from '../options';
 import { say } from '../output';
+import { plainPrograms } from '../plain-programs';
 import { plainPlan, planLines, showPlans, unchanged } from '../plans';
 import { field, forShape, type SpecOptions } from '../spec-options';
 import { topologyFor } from '../topologies';
@@ -144,7 +145,7 @@ async function apply(invocation: Invocation, { topology, request }: Change): Pro
   const applied = await proposal.run(operation);
   const { programs } = applied;
   const plain = plainApplied(applied, inCommands);
-  out.result({ ...plain, programs }, [
+  out.result({ ...plain, programs: plainPrograms(programs, topology.shape) }, [
     plain.summary,
     ...plain.notes,
     ...(plain.backup === undefined ? [] : [`The backup from before the change is "${plain.backup}".`]),

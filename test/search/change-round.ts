@@ -45,7 +45,13 @@ export async function runChanges(plan: ChangePlan, hear: (line: string) => void)
   }
 }
 
+interface Status {
+  readonly health: { readonly level: string; readonly sentence: string };
+  readonly findings: readonly { readonly id: string; readonly severity: string }[];
+}
+
 class ChangeRound {
+  #mastersDiffer = false;
   #byHand: readonly (typeof BY_HAND)[number][] = [];
 
   constructor(
@@ -67,8 +73,13 @@ class ChangeRound {
       throw new Error(
         `the data differs. Gone: ${lost.slice(0, 3).join('; ')}. New: ${strange.slice(0, 3).join('; ')}`,
       );
-    const status = await this.#run('status');
-    if (status.code !== 0) throw new Error('the topology is not healthy');
+    const { stdout } = await cli('status', this.name, '--json');
+    const { health, findings } = JSON.parse(stdout) as Status;
+    const problems = findings.filter(({ severity }) => severity !== 'info');
+    // What was set by hand on the masters alone is rightly a warning.
+    const isByHand = problems.length > 0 && problems.every(({ id }) => id.startsWith('settings-differ/'));
+    if (health.level !== 'ok' && !(isByHand && this.#mastersDiffer))
+      throw new Error(`the topology is not healthy: ${health.sentence}`);
   }
 
   /** @returns whether it stopped the last copy of data that was in memory only */
@@ -81,6 +92,7 @@ class ChangeRound {
             BY_HAND.map(({ make }) => make),
           );
         this.#byHand = BY_HAND;
+        this.#mastersDiffer ||= change.on === 'masters';
         return false;
       case 'version':
         if (await this.#apply(['--image', change.image])) await this.#demandImage(change.image);
@@ -152,8 +164,7 @@ class ChangeRound {
     const { code, stdout, stderr } = await cli(command, this.name, ...args);
     const said = `${stderr}${stdout}`.trim();
     this.say(`  ${command} ${args.join(' ')}: exit code ${code}`);
-    if (code !== 0 || (command !== 'status' && !args.includes('--dry-run')))
-      this.say(said.replace(/^/gm, '      '));
+    if (code !== 0 || !args.includes('--dry-run')) this.say(said.replace(/^/gm, '      '));
     if (/^\s+at .*:\d+:\d+\)?$/m.test(said)) throw new Error(`${command} printed a stack trace`);
     return { code, said };
   }

@@ -1,5 +1,6 @@
 import type { CommandCount, ListedClient } from '../parse/client-list';
 import { isWaitingCommand } from '../parse/monitor';
+import { bullQueueOf } from './bullmq';
 import { type Growth, isUpkeep, type Look } from './look';
 
 /** The part of a program that is connected to receive messages of channels. */
@@ -78,6 +79,9 @@ function whatItDid(
   const { kind, blocked, command, idleSeconds, commands } = client;
   // A write that is held back during a failover is blocked too.
   if (kind === 'subscriber' || (blocked && isWaitingCommand(command))) return 'served';
+  // A worker of BullMQ leaves this connection unused for as long as it has jobs.
+  if (bullQueueOf(client.name) && !isReplica && !command.startsWith('cluster') && !counts?.refused)
+    return 'served';
   if (!isActive(client)) return undefined;
   // The first look at a node has nothing to compare with.
   if (!counts) return 'served';

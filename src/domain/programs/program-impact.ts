@@ -129,6 +129,12 @@ function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text |
 }
 
 function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+  if (lostWrites && possiblyLostWrites)
+    return text(
+      'lost {0} to {1} acknowledged writes',
+      formatCount(lostWrites),
+      formatCount(lostWrites + possiblyLostWrites),
+    );
   if (lostWrites === 1) return text('lost 1 acknowledged write');
   if (lostWrites) return text('lost {0} acknowledged writes', formatCount(lostWrites));
   if (possiblyLostWrites) return text('may have lost up to {0} writes', formatCount(possiblyLostWrites));
@@ -219,12 +225,14 @@ export function programsOutcome(programs: readonly ProgramImpact[]): Text {
   if (judged.length === 0) return text('No program of yours was working with it.');
   const losers = judged.filter(({ lostWrites }) => lostWrites);
   const lost = losers.reduce((sum, { lostWrites = 0 }) => sum + lostWrites, 0);
+  const isMinimum = losers.some(({ possiblyLostWrites }) => possiblyLostWrites);
   const gone = judged.filter(({ outcome }) => outcome === 'gone');
   const hung = judged.filter((one) => one.hung && !gone.includes(one));
   const unknown = judged.filter((one) => programVerdict(one) === 'unknown');
   const sentences = [
-    lost === 1 && text('{0} lost 1 acknowledged write.', namesOf(losers)),
-    lost > 1 && text('{0} lost {1} acknowledged writes.', namesOf(losers), formatCount(lost)),
+    isMinimum && text('{0} lost {1} or more acknowledged writes.', namesOf(losers), formatCount(lost)),
+    !isMinimum && lost === 1 && text('{0} lost 1 acknowledged write.', namesOf(losers)),
+    !isMinimum && lost > 1 && text('{0} lost {1} acknowledged writes.', namesOf(losers), formatCount(lost)),
     gone.length === 1 && text('{0} did not come back.', namesOf(gone)),
     gone.length > 1 && text('{0} programs did not come back: {1}.', gone.length, namesOf(gone)),
     hung.length > 0 && text('{0} hung until the fault was undone.', namesOf(hung)),

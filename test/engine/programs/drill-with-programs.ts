@@ -9,6 +9,7 @@ export interface Reported {
   readonly summary: string;
   readonly silentMs: number;
   readonly lostWrites?: number;
+  readonly possiblyLostWrites: number;
   readonly advice: readonly {
     readonly code: readonly { readonly library: string; readonly line: string }[];
   }[];

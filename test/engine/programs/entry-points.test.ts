@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { Cluster } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
-import { cli } from '../cli/command-line';
+import { cli, succeed } from '../cli/command-line';
 import { Scratch } from '../connection-code/client-programs';
-import { commandOf, type Recipe } from './own-log';
+import { commandOf, type Recipe, startLogging } from './own-log';
 
 const scratch = new Scratch();
 afterAll(() => scratch.dispose());
@@ -45,6 +45,22 @@ test('run --drill proves nothing about a program that has ended', async () => {
   const single = ['--replicas', '0', '--image', 'redis:8.6'];
   const { code, stderr } = await cli('run', ...single, '--drill', 'freeze', '--', process.execPath, '-e', '');
   expect([code, stderr]).toEqual([1, expect.stringContaining('exited with 0 before the drill began')]);
+});
+
+test('after a failover, --watch-clients names the program whose script is missing, and no other', async () => {
+  await using redis = await startTopology({ shape: 'sentinel', image: 'redis:8.0', replicas: 1 });
+  const recipes = [
+    { ...shop, work: 'script' },
+    { name: 'jobs', library: 'ioredis', work: 'queue' },
+  ] as const;
+  const programs = await startLogging(recipes, redis.env);
+  const result = JSON.parse(await succeed('failover', redis.name, '--watch-clients', '--json'));
+  for (const program of programs) program.stop();
+  expect(result.programs).toMatchObject([
+    { name: 'shop', verdict: 'failed', summary: expect.stringContaining('NOSCRIPT') },
+    { verdict: 'survived' },
+    { verdict: 'survived' },
+  ]);
 });
 
 test('the limits of a drill are refused without one', async () => {

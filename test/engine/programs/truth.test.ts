@@ -35,13 +35,14 @@ function expectTruth(all: readonly Compared[]): void {
       )
       .toBe(truth.dead);
     const lost = rows.reduce((sum, { lostWrites = Number.NaN }) => sum + lostWrites, 0);
-    // A job takes several writes. A write whose reply was under way when the master failed is seen by nobody.
-    if (work === 'queue' && truth.lost > 0)
-      expect.soft(lost, `lost by ${name}`).toBeGreaterThanOrEqual(truth.lost);
-    else
-      expect
-        .soft(Math.abs(lost - truth.lost), `lost by ${name}`)
-        .toBeLessThanOrEqual(Math.min(truth.lost, 1));
+    const atMost = rows.reduce((sum, { possiblyLostWrites }) => sum + possiblyLostWrites, lost);
+    // A write whose reply was under way when the master failed is seen by nobody.
+    const unseen = Math.min(truth.lost, 1);
+    expect.soft(atMost, `lost by ${name} at most`).toBeGreaterThanOrEqual(truth.lost - unseen);
+    expect.soft(lost > 0, `${name} lost writes`).toBe(truth.lost > 0);
+    // A job takes several writes.
+    if (work !== 'queue')
+      expect.soft(lost, `lost by ${name} at least`).toBeLessThanOrEqual(truth.lost + unseen);
     const waitMs = Math.max(...rows.map(({ silentMs }) => silentMs));
     expect.soft(Math.abs(waitMs - truth.waitMs), `wait of ${name}`).toBeLessThanOrEqual(WAIT_TOLERANCE_MS);
   }

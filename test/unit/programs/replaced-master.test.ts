@@ -65,6 +65,17 @@ describe('a master that continues after it was replaced', () => {
     expect(all).toMatchObject([{ outcome: 'gone', hung: true }]);
   });
 
+  test('a worker that has too many jobs to wait for any has not hung', () => {
+    const worker = { name: 'bull:e2J9', command: 'bzpopmin', commands: 5 };
+    const busy = { ...worker, id: '2', idleSeconds: 5 };
+    const all = impactsOf(
+      failover([{ ...worker, blocked: true }], [], () => [busy]),
+      {},
+      { held },
+    );
+    expect(all.map(programVerdict)).toEqual(['survived']);
+  });
+
   test('one worker of a queue that stays behind is not hidden by the others', () => {
     const waits = { command: 'bzpopmin', blocked: true };
     const [one, two] = [

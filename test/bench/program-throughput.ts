@@ -14,7 +14,7 @@ import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { uniqueName } from '../lab/run-record';
 import type { Say } from '../lab/say';
 
-const ROUNDS = 15;
+const ROUNDS = 13;
 
 /** Long enough for two samples of a server's scripts, ms. */
 const RUN_MS = 4000;

@@ -80,7 +80,7 @@ function whatItDid(
   // A write that is held back during a failover is blocked too.
   if (kind === 'subscriber' || (blocked && isWaitingCommand(command))) return 'served';
   // A worker of BullMQ leaves this connection unused for as long as it has jobs.
-  if (bullQueueOf(client.name) && !isReplica && !command.startsWith('cluster') && !counts?.refused)
+  if (bullQueueOf(client.name) && isWaitingCommand(command) && !isReplica && !counts?.refused)
     return 'served';
   if (!isActive(client)) return undefined;
   // The first look at a node has nothing to compare with.

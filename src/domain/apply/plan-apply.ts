@@ -2,7 +2,7 @@ import { namesIn } from '../config/directives';
 import { announcedFor } from '../connection-code/connection-info';
 import { Failure } from '../failure';
 import { type NodeChange, pendingNodes } from '../restart/restart-plan';
-import type { Memory } from '../room';
+import { isFullCache, type Memory } from '../room';
 import { openSlots } from '../slots/slot-owners';
 import { formatSlots, rangesOf } from '../slots/slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
@@ -247,7 +247,9 @@ function announceSteps(
 function lossesOf({ memory }: Running, size: readonly SizeStep[], values: Values): Text[] {
   const move = size.find((step) => step.kind === 'moveSlots');
   const total = [...memory.values()].reduce((sum, { data }) => sum + data, 0);
+  const incoming = (now: Memory): number =>
+    move && !isFullCache(now, [...memory.values()]) ? total / move.masters - now.data : 0;
   return [...memory]
     .filter(([name]) => !move?.drained.some((node) => node.name === name))
-    .flatMap(([name, now]) => memoryLoss(name, now, values, move && total / move.masters - now.data) ?? []);
+    .flatMap(([name, now]) => memoryLoss(name, now, values, incoming(now)) ?? []);
 }

@@ -81,3 +81,11 @@ test('a drill on a full cache loses no write', async () => {
   await fill(node(t, (n) => observedRole(n) === 'master'));
   await succeed('drill', t.name, '--fault', 'kill', '--max-lost', '0');
 });
+
+test('a full cluster gives up a shard, and says what that evicted', async () => {
+  const t = await create('cluster', 'redis:8.0', 'allkeys-lru', { replicasPerMaster: 0 });
+  for (const [shard, slot] of [0, 8000, 16_000].entries()) await fill(master(t, shard), slot);
+  const { code, stdout, stderr } = await cli('apply', t.name, '--masters', '2');
+  expect(stdout + stderr).toMatch(/evicted [\d,]+ keys/);
+  expect(code).toBe(0);
+});

@@ -250,8 +250,10 @@ function newPlaces(
   allocation: AddressAllocation,
 ): AddressedNode[] {
   const nodes = [...snapshot.nodes, ...(snapshot.joining ?? [])];
-  const firstIndex = 1 + Math.max(-1, ...nodes.map((n) => n.index));
-  const firstSentinel = 1 + Math.max(0, ...nodes.map((n) => sentinelNumber(n.name)));
+  // A node whose container was removed still has its volume, which is named after it.
+  const known = [...nodes, ...(snapshot.missing?.nodes ?? [])];
+  const firstIndex = 1 + Math.max(-1, ...known.map((n) => n.index));
+  const firstSentinel = 1 + Math.max(0, ...known.map((n) => sentinelNumber(n.name)));
   const shard = shardFor(snapshot, request);
   const places = Array.from({ length: requestedNodes(request) }, (_, i): AddressedNode => {
     const port = allocation.ports[i] ?? 0;

@@ -58,6 +58,11 @@ describe('an addition', () => {
     expect(planned(watched, { kind: 'sentinels', count: 1, quorum: 2 }, 1).places[0]?.name).toBe(
       'sentinel-4',
     );
+    const pruned = { ...watcher, name: 'sentinel-4' };
+    const lacking = { ...watched, missing: { nodes: [pruned], network: false, holder: false } };
+    expect(planned(lacking, { kind: 'sentinels', count: 1, quorum: 2 }, 1).places[0]?.name).toBe(
+      'sentinel-5',
+    );
   });
 
   test('is refused with the reason', () => {

@@ -3,6 +3,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cliCommand } from '../../../src/app/redis-cli';
 import { exec } from '../../../src/docker/exec';
 import { startRelay } from '../../../src/docker/loopback-relay';
+import type { NodeEvidence } from '../../../src/domain/evidence';
+import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
+import { searchCutOff } from '../../../src/domain/findings/search';
 import { NEVER } from '../../../src/domain/operation-context';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { portsSearchMisses } from '../../../src/monitor/search-evidence';
@@ -87,7 +90,15 @@ test('without it, as in clusters of earlier releases, search is cut off, and “
   const node = nodeAt(0);
   await shell(node, "kill $(grep -l '^loopback-relay' /proc/[0-9]*/cmdline | cut -d/ -f3)");
   await expect.poll(() => relays(node)).toBe('0');
-  expect(await missedBySearch(node)).toHaveLength(2);
+  const searchMisses = await missedBySearch(node);
+  expect(searchMisses).toHaveLength(2);
+  const topology = await bed.monitor.query(id);
+  const nodes = topology.nodes.map((one) =>
+    one.id === node.id ? { ...one, evidence: { searchMisses } as NodeEvidence } : one,
+  );
+  expect(evaluateNow({ ...topology, nodes }, 0, [searchCutOff])).toMatchObject([
+    { rule: 'search-cut-off', nodes: [node.id] },
+  ]);
   expect(await missedBySearch(node, 81_000)).toBeUndefined();
   expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
   expect(await startRelay(await bed.engine(), node.container.id, NEVER)).toBe(true);

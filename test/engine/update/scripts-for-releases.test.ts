@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { projectDir } from '../../lab/paths';
 import { cli } from '../cli/command-line';
 import { Bed } from '../create/bed';
 import { jsonFields } from './json-fields';
@@ -32,7 +33,8 @@ test.for<[string, readonly Line[]]>([
     const folder = mkdtempSync(join(tmpdir(), 'script-'));
     onTestFinished(async () => {
       await cli('down', name);
-      rmSync(folder, { recursive: true });
+      // `export` writes to a folder of the topology's name.
+      for (const path of [folder, join(projectDir, name)]) rmSync(path, { recursive: true, force: true });
     });
     for (const { line, code = 0, fields } of script) {
       const args = line

@@ -155,8 +155,11 @@ describe('cluster', () => {
       observed(1, replica(0, 'up', view('c', owners, masters)), shard(0)),
       observed(2, master(1, [], view('b', changed, masters)), { ...shard(1), intended: 'master' }),
     ]);
-  test('a master without a replica is told', () => {
-    expect(says(make())).toBe('warning: All 16384 slots are served by 2 masters; no replica in sync for n2');
+  test('a master without a replica is told, unless the user created it so here', () => {
+    expect(says({ ...make(), origin: 'discovered' })).toBe(
+      'warning: All 16384 slots are served by 2 masters; no replica in sync for n2',
+    );
+    expect(says(make())).toBe('ok: All 16384 slots are served by 2 masters');
   });
   test('holes are told with their slots', () => {
     expect(says(make({ ...owners, b: [[9000, 16383]] }))).toMatch(

@@ -53,7 +53,7 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
   await expectKept();
 }, 300_000);
 
-test('a new shard that lacks the search indexes says so', async () => {
+test('a new shard says so if, and only if, it lacks the search indexes', async () => {
   await bed.begin('cluster', process.env.LAB_MODULES_IMAGE ?? 'redis:8.0', {
     masters: 1,
     replicasPerMaster: 0,
@@ -63,7 +63,10 @@ test('a new shard that lacks the search indexes says so', async () => {
     throw new Unavailable('an image with FT._LIST');
   await bed.run(master, 'FT.CREATE', 'books', 'SCHEMA', 'title', 'TEXT');
   const { remarks } = await bed.apply(only({ masters: 2 }));
-  expect(remarks.map((remark) => render(remark)).join()).toContain(
-    `without the search indexes of ${master.name} (books)`,
+  const lists = await Promise.all(bed.dataNodes.map((node) => bed.run(node, 'FT._LIST')));
+  const said = remarks.map((remark) => render(remark)).join();
+  // An atomic migration brings them along.
+  expect(said.includes(`without the search indexes of ${master.name} (books)`)).toBe(
+    lists.some((list) => !String(list).includes('books')),
   );
 }, 120_000);

@@ -8,6 +8,7 @@ import {
   wasObserved,
 } from '../domain/programs/program-impact';
 import { joinTexts } from '../domain/text';
+import { adviceLines } from './client-report';
 import { say } from './output';
 import { programLabel } from './plain-programs';
 
@@ -80,13 +81,18 @@ function programExpectations({ programs = [] }: DrillReport, limitMs: number): E
   return judged.map((program) => ({
     what: survives(program, programs),
     of: 'program',
-    failure:
-      programVerdict(program) !== 'survived'
-        ? say(programSummary(program))
-        : program.silentMs > limitMs
-          ? `it was interrupted for ${exactDuration(program.silentMs)}; the limit is ${exactDuration(limitMs)}`
-          : undefined,
+    failure: programFailure(program, limitMs),
   }));
+}
+
+function programFailure(program: ProgramImpact, limitMs: number): string | undefined {
+  const { silentMs, pauseMs = 0 } = program;
+  if (programVerdict(program) !== 'survived') return say(programSummary(program));
+  const limit = (): string => `the limit is ${exactDuration(limitMs)}`;
+  if (silentMs > limitMs) return `it was interrupted for ${exactDuration(silentMs)}; ${limit()}`;
+  return pauseMs > limitMs
+    ? `it sends so seldom that it may have been interrupted for ${exactDuration(pauseMs)}; ${limit()}`
+    : undefined;
 }
 
 /** CI systems merge test cases of the same name. */
@@ -135,7 +141,7 @@ export function junitReport(
         '    </testcase>',
       ];
     }),
-    `    <system-out>${xml(say(drillOutcome(report)))}</system-out>`,
+    `    <system-out>${[say(drillOutcome(report)), ...adviceLines(programs, report.shape)].map(xml).join('\n')}</system-out>`,
     '  </testsuite>',
     '</testsuites>',
     '',

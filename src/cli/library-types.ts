@@ -236,6 +236,8 @@ export interface ProgramResult {
   readonly outcome: 'unaffected' | 'back' | 'gone' | 'idle';
   /** The longest time in which the current master did not serve it without errors. */
   readonly silentMs: number;
+  /** Set if it sends so seldom that an interruption of up to this length may not have shown. */
+  readonly pauseMs?: number | undefined;
   /** Whether it stayed with the old master until the fault was undone. */
   readonly hung: boolean;
   /** Writes that a replaced master acknowledged and then dropped; undefined if unknown. */

@@ -30,7 +30,7 @@ const FIRST_MS = { allRespond: 3000, otherwise: 500 };
 /** A program that has not been served for this long may be away. ms */
 const AWAY_MS = 1000;
 
-/** Programs count as back when none has been away for this long. ms */
+/** Programs count as back when none has been away for this long: it takes a second to see whose errors a node counts. ms */
 const CALM_MS = 2000;
 
 /** How long a node may take to answer, ms. */
@@ -213,13 +213,16 @@ export class ProgramObserver {
     limitMs = USUAL_HOLD_MS,
   ): Promise<ProgramImpact[]> {
     const begun = Date.now();
+    let calmSince = begun;
     const isWorth = this.since(at).some(wasObserved);
     while (isWorth && Date.now() - begun < Math.max(limitMs, CALM_MS * 2) && !signal.aborted) {
       await sleep(EVERY_MS);
       const away = this.since(at, AWAY_MS).filter(({ outcome }) => outcome === 'gone');
       const names = joinTexts(away.map(programName), ', ');
-      if (names) report(text('Waiting for your programs to come back: {0}', names));
-      else if (Date.now() - begun > CALM_MS) break;
+      if (names) {
+        calmSince = Date.now();
+        report(text('Waiting for your programs to come back: {0}', names));
+      } else if (Date.now() - calmSince > CALM_MS) break;
     }
     return this.since(at);
   }

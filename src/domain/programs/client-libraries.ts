@@ -51,7 +51,7 @@ export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
     name: 'name',
     leave: { cluster: NODE_REDIS_CLUSTER },
     clusterCaveat: text(
-      'With node-redis, commandsQueueMaxLength must be above the number of commands that wait at a time, yet low enough to be reached within seconds.',
+      'With node-redis, commandsQueueMaxLength must be above the number of commands that wait at a time, yet low enough to be reached within seconds. Commands fail while the queue is full. Merge “defaults” with yours.',
     ),
     follow: {
       sentinel: 'createSentinel({ name: masterName, sentinelRootNodes: sentinels })',

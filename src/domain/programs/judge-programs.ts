@@ -176,6 +176,7 @@ function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
       0,
     );
     const suspectedError = lasting('doubtful')?.code;
+    const pauseMs = Math.round(Math.max(...lanes.map((lane) => lane.pauseMs)));
     return {
       ...told,
       ...silence,
@@ -184,6 +185,7 @@ function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
       ending: undefined,
       ...(missingConnections > 0 && { missingConnections }),
       ...(suspectedError && { suspectedError }),
+      ...(pauseMs > Math.max(NOTICED_MS, silence.silentMs) && { pauseMs }),
     };
   }
   const still = refusals.findLast(({ to, kind }) => kind !== 'doubtful' && until - to <= STILL_MS);
@@ -229,16 +231,18 @@ function totals(refusals: readonly RefusedSpan[]): Refusal[] {
 }
 
 /**
- * The longest break after the event, or the one that still lasts.
+ * The longest break after the event, or the one that still lasts; and the longest pause, however usual it is.
  * @param usualMs the average time between two commands
  */
 function longestBreak(spans: readonly Span[], usualMs: number, { at, until, goneAfterMs = GONE_MS }: Period) {
   const [first, ...rest] = spans.toSorted((a, b) => a.from - b.from);
   let servedUntil = first?.to ?? until;
   let usual = usualMs;
+  let pauseMs = 0;
   let longest = { from: at, forMs: 0, node: rest.at(-1)?.node ?? first?.node, isOver: true };
   for (const { from, to, node } of rest) {
     const forMs = from - servedUntil;
+    if (from > at) pauseMs = Math.max(pauseMs, forMs);
     if (from <= at) usual = Math.max(usual, forMs);
     else if (forMs > longest.forMs && forMs > Math.max(NOTICED_MS, usual * UNUSUAL))
       longest = { from: servedUntil, forMs, node, isOver: true };
@@ -246,7 +250,7 @@ function longestBreak(spans: readonly Span[], usualMs: number, { at, until, gone
   }
   const forMs = until - servedUntil;
   const isOpen = forMs > Math.max(goneAfterMs, usual * UNUSUAL);
-  return isOpen ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest;
+  return { ...(isOpen ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest), pauseMs };
 }
 
 function rateBefore({ served, usualRates }: ProgramRecord, at: number): number | undefined {

@@ -32,7 +32,9 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly outcome: 'unaffected' | 'back' | 'gone' | 'idle';
   /** The longest time in which the program was not served, or got errors, in ms; 0 if it was not interrupted. */
   readonly silentMs: number;
-  /** When that began and, unless it is gone, ended: ms after the event. */
+  /** A longer pause that is usual for a program that sends so seldom, in ms. An interruption may hide in it. */
+  readonly pauseMs?: number | undefined;
+  /** When the interruption began and, unless it is gone, ended: ms after the event. */
   readonly fromMs: number;
   /** The node that served it afterwards; if it is gone, the one that it is still connected to. */
   readonly node: string | undefined;
@@ -119,7 +121,10 @@ function programOutcome(program: ProgramImpact): Text {
   if (hung) return text('hung until the fault was undone');
   if (suspectedError) return text('may still get {0} from {1}', suspectedError, node);
   if (missingConnections) return text('back on {0}, but without {1} connections', node, missingConnections);
-  return outcome === 'back' ? text('back on {0}', node) : text('not interrupted');
+  if (outcome === 'back') return text('back on {0}', node);
+  return program.pauseMs
+    ? text('works, but sends too seldom to show a short interruption')
+    : text('not interrupted');
 }
 
 function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
@@ -179,8 +184,8 @@ const connectionFacts = (count: number, program: ProgramIdentity): Text | string
 
 /** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
 export function programRow(program: ProgramImpact): (Text | string)[] {
-  const { connections, perSecond, outcome, silentMs, refusals } = program;
-  const silent = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(NOTICED_MS));
+  const { connections, perSecond, outcome, silentMs, pauseMs = NOTICED_MS, refusals } = program;
+  const silent = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
   return [
     programName(program),
     connectionFacts(connections, program),
@@ -199,7 +204,10 @@ export function programRow(program: ProgramImpact): (Text | string)[] {
   ];
 }
 
-const rounded = (rate: number): string => (rate < 10 ? rate.toFixed(1) : formatCount(Math.round(rate)));
+function rounded(rate: number): string {
+  if (rate < 0.1) return '< 0.1';
+  return rate < 10 ? rate.toFixed(1) : formatCount(Math.round(rate));
+}
 
 /** Shown instead of the table. */
 export const NO_PROGRAMS = text(
@@ -242,7 +250,7 @@ export function programsOutcome(programs: readonly ProgramImpact[]): Text {
   if (only) return (more.length > 0 && joinTexts(sentences, ' ')) || only;
   if (judged.some(({ name, connections }) => name === '' && connections > 1))
     return text(
-      'No failure was seen, but connections without a name cannot be told apart: one of your programs may have failed.',
+      'No failure was seen. Connections without a name cannot be told apart, so they were judged together.',
     );
   const longest = Math.max(...judged.map(({ silentMs }) => silentMs));
   if (judged.length < programs.length)
@@ -250,6 +258,8 @@ export function programsOutcome(programs: readonly ProgramImpact[]): Text {
       'The programs that were working came back. Nothing is known about {0}.',
       namesOf(programs.filter((one) => !wasObserved(one))),
     );
+  if (longest === 0 && judged.some(({ pauseMs }) => pauseMs))
+    return text('Your programs work, but some send too seldom to show a short interruption.');
   if (longest === 0) return text('No program of yours was interrupted.');
   return text('All your programs came back, the last one after {0}.', formatDuration(longest));
 }
@@ -281,7 +291,7 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
   isIdentity(v) &&
   [v.connections, v.silentMs, v.fromMs].every(Number.isFinite) &&
   ['unaffected', 'back', 'gone', 'idle'].some((outcome) => outcome === v.outcome) &&
-  [v.perSecond, v.lostWrites, v.possiblyLostWrites, v.missingConnections].every((n) =>
+  [v.perSecond, v.pauseMs, v.lostWrites, v.possiblyLostWrites, v.missingConnections].every((n) =>
     isAbsentOr('number', n),
   ) &&
   isAbsentOr('boolean', v.hung) &&

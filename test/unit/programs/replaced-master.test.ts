@@ -240,3 +240,19 @@ test('a program in a report of 1.2.0 opens, and its losses are unknown', () => {
       .slice(3, 6),
   ).toEqual(['900 ms', 'unknown', 'back on b']);
 });
+
+test('a program that sends seldom is not said to have been served without a break', () => {
+  const sentAt = [-2000, 1000, 7000, 10_000];
+  const log = observe({
+    a: (ms) => {
+      const times = sentAt.filter((at) => at <= ms);
+      const idleSeconds = Math.floor((ms - (times.at(-1) ?? 0)) / 1000);
+      return { clients: [client({ commands: 32 + times.length, idleSeconds })], sets: [times.length, 0] };
+    },
+  });
+  const all = impactsOf(log);
+  expect(all).toMatchObject([{ silentMs: 0, pauseMs: expect.closeTo(6000, -3) }]);
+  const [, , , interrupted] = all.flatMap(programRow);
+  expect(typeof interrupted === 'object' && render(interrupted)).toMatch(/^less than [56]\.\d s$/);
+  expect(render(programsOutcome(all))).toContain('too seldom');
+});

@@ -37,7 +37,7 @@ export interface TopologyOptions {
   readonly nodeTimeoutMs?: number;
   /** Lines for the configuration file of every data node. */
   readonly extraConfig?: readonly string[];
-  /** RDB files, or folders of them, whose data it starts with. Relative to the working directory. */
+  /** RDB or append-only files, or folders with them, whose data it starts with. Relative to the working directory. */
   readonly seed?: string | readonly string[] | undefined;
   /**
    * A Docker context, the address of an engine, `built-in`, or `swarm:` and a context, for all machines of a Docker

@@ -42,6 +42,9 @@ export function lastComplaint(output: string): string | undefined {
     : undefined;
 }
 
+/** The end of a crash report (debug.c). Its beginning may be beyond the output that is kept. */
+const CRASH_REPORT = /BUG REPORT (START|END)|Preparing to test memory region/;
+
 /** Explains from a server's last output why it exited instead of loading a snapshot. */
 export function loadFailure(snapshot: string, image: string, output: string): Failure {
   const lines = parseLog(output).map(({ message }) => message);
@@ -50,6 +53,13 @@ export function loadFailure(snapshot: string, image: string, output: string): Fa
     const why = lines.find((line) => pattern.test(line));
     if (why) return new Failure(what, { why, next });
   }
+  if (CRASH_REPORT.test(output))
+    return new Failure(what, {
+      why: lines.find((line) => /crashed by signal|==> /.test(line)) ?? 'the server crashed',
+      next: text(
+        'Choose a topology with the product and the modules that wrote it, in the same or a newer version.',
+      ),
+    });
   return new Failure(what, {
     why: lastComplaint(output) ?? 'the server exited without a complaint',
     next: text('Check that the file is intact, and that the engine has enough memory to load it.'),

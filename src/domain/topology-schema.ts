@@ -57,7 +57,7 @@ const common = {
   ),
   seed: field(
     z.array(z.string()),
-    'RDB files, or folders of them, whose data a new topology starts with. Paths are relative to the topology file. An existing topology keeps its data.',
+    'RDB or append-only files, or folders with them, whose data a new topology starts with. Paths are relative to the topology file. An existing topology keeps its data.',
   ),
 };
 

@@ -30,7 +30,7 @@ export const TOOL_INPUTS = {
     image: optional(z.string(), `A Redis or Valkey image; default ${NEWEST_REDIS}.`),
     seed: optional(
       z.array(z.string()),
-      'Absolute paths of RDB files, or of folders of them, whose data it starts with.',
+      'Absolute paths of RDB or append-only files, or of folders with them, whose data it starts with.',
     ),
     engine: optional(
       z.string(),

@@ -27,3 +27,13 @@ test('the reason for an exit is a warning, not the banner of a module', () => {
 test('a server that was killed while it loaded has no complaint', () => {
   expect(lastComplaint(BANNERS + logged('* Loading RDB produced by version 8.0.2'))).toBeUndefined();
 });
+
+test('a crash is called one, instead of quoting the end of its report', () => {
+  const output = [
+    '*** Preparing to test memory region 7fa709e04000 (12288 bytes)',
+    '.O.O.O',
+    '=== REDIS BUG REPORT END. Make sure to include from START to END. ===',
+    '  Suspect RAM error? Use redis-server --test-memory to verify it.',
+  ].join('\n');
+  expect(loadFailure('node', 'redis:8', output).why).toBe('the server crashed');
+});

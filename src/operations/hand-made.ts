@@ -4,6 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { Spec } from '../domain/spec';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { serverStartOf, serverVersionOf } from './create/inspect-image';
+import { asBytes } from './restart/node-config';
 import { withTrialServer } from './restart/trial-server';
 import { runningImage } from './running-image';
 import { readSettings } from './server-settings';
@@ -27,7 +28,7 @@ export async function describedSettings(
   const conf =
     redisConf(spec, node.port, secrets, await serverVersionOf(engine, image, signal), timeout) +
     (await serverStartOf(engine, image, signal)).moduleConf;
-  const trial = { topology, node, image, config: { conf, nodesConf: undefined } };
+  const trial = { topology, node, image, config: { conf: asBytes(conf) } };
   return withTrialServer(monitor, trial, signal, ({ connection }) => readSettings(connection));
 }
 

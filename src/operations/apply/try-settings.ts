@@ -11,6 +11,7 @@ import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { explained } from '../node-handle';
+import { asBytes } from '../restart/node-config';
 import { OVERRIDDEN, withTrialServer } from '../restart/trial-server';
 import { runningImage } from '../running-image';
 import { readConfig } from './read-running';
@@ -44,7 +45,7 @@ export async function trySettings(
     ...(spec.shape === 'cluster' ? ['cluster-enabled yes'] : []),
     ...lines,
   ].join('\n');
-  const trial = { topology, node, image, config: { conf, nodesConf: undefined } };
+  const trial = { topology, node, image, config: { conf: asBytes(conf) } };
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
     const settings: WantedSetting[] = [];
     for (const name of directives) settings.push(await examine(connection, name, linesOf(name, lines)));

@@ -72,7 +72,7 @@ export async function replaceData(
   const differences = await compareKeys(from, to, compared, operation.signal);
   const { missing, different, extra, unchecked } = differences;
   await refuseOtherMasters(monitor, to);
-  const { shortage, evictions, evicted } = await memoryLosses(plan, emptied, rejected);
+  const { shortage, evictions, evicted, areMany } = await memoryLosses(plan, emptied, rejected);
   refuseLoss(operation, shortage, text('Raise the memory limit.'));
   await refuseDifferences(
     baselines,
@@ -94,7 +94,7 @@ export async function replaceData(
     );
   if (moduleData.kind === 'keep')
     remarks.push(text('Search indexes and other module data outside of keys were left as they were.'));
-  const isComplete = plan.losses.length + shortage.length + different === 0;
+  const isComplete = plan.losses.length + shortage.length + different === 0 && !areMany;
   const counts = await Promise.all(
     to.masters.map(async (master) => sum(keyCounts(await infoOf(master, 'keyspace')).values())),
   );
@@ -139,29 +139,33 @@ const WORKING_BYTES = 2 ** 20;
 /** The same keys take a little more or less when they are written in another order. */
 const LAYOUT_SHARE = 0.05;
 
-/** @returns `evictions`: those that are normal for a full cache; `evicted`: the number of all evicted keys */
+/**
+ * @returns `evictions`: those that are normal for a full cache; `evicted`: the number of all evicted keys; `areMany`:
+ *   whether more were evicted than any client's buffers would displace
+ */
 async function memoryLosses(
   plan: RestorePlan,
   emptied: readonly { master: Master; before: Memory }[],
   rejected: number,
-): Promise<{ shortage: Text[]; evictions: Text[]; evicted: number }> {
+): Promise<{ shortage: Text[]; evictions: Text[]; evicted: number; areMany: boolean }> {
   const shortage =
     rejected > 0 ? [text('{0} keys were rejected for lack of memory.', formatCount(rejected))] : [];
   const evictions: Text[] = [];
   const bytesPerKey = sum(plan.from.map(({ bytes }) => bytes)) / Math.max(1, plan.keys);
   let evicted = 0;
+  let areMany = false;
   for (const { master, before } of emptied) {
     const after = await memoryAfterEviction(master.connection);
     const [count, report] = [evictedBetween(before, after), evictionReport(master.name, before, after)];
     evicted += count;
-    const isFew = (count - 1) * bytesPerKey <= WORKING_BYTES + LAYOUT_SHARE * after.limit;
-    if (isFew && isSameCache(plan, before) && !fullReport(master.name, after))
+    areMany ||= (count - 1) * bytesPerKey > WORKING_BYTES + LAYOUT_SHARE * after.limit;
+    if (isSameCache(plan, before) && !fullReport(master.name, after))
       evictions.push(...(report ? [report] : []));
     else if (report) shortage.push(report);
     else if (after.limit > 0 && after.used > after.limit)
       shortage.push(text('The data fills {0} beyond its maxmemory.', master.name));
   }
-  return { shortage, evictions, evicted };
+  return { shortage, evictions, evicted, areMany };
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */

@@ -82,9 +82,12 @@ export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig)
   ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
 ];
 
+/** Text as the bytes of its UTF-8 form, which is how {@link NodeConfig} holds it. */
+export const asBytes = (lines: string): string => Buffer.from(lines).toString('latin1');
+
 const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
   remove,
-  add: add.map((line) => Buffer.from(line.trim()).toString('latin1')),
+  add: add.map((line) => asBytes(line.trim())),
 });
 
 /** A node's files after a change. @param writer the image whose server wrote them, if not its own @throws Failure */

@@ -1,5 +1,7 @@
 // A cache is full most of its life. Whatever is done to it evicts some keys, which is reported, and no reason to refuse.
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { deleteBackups } from '../../../src/app/backup';
+import { listBackups } from '../../../src/docker/volumes';
 import { LossRefused } from '../../../src/domain/loss';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
@@ -88,4 +90,32 @@ test('a full cluster gives up a shard, and says what that evicted', async () => 
   const { code, stdout, stderr } = await cli('apply', t.name, '--masters', '2');
   expect(stdout + stderr).toMatch(/evicted [\d,]+ keys/);
   expect(code).toBe(0);
+});
+
+test('a small full cache is restored into itself and changed, with a password beyond ASCII', async () => {
+  const extraConfig = ['maxmemory-policy allkeys-lru'];
+  const spec = await bed.spec('replication', 'redis:8.0', {
+    replicas: 1,
+    maxmemoryMb: 8,
+    extraConfig,
+    auth: 'password',
+  });
+  const t = await bed.create(spec, { password: 'pä$$ 密码' });
+  const first = node(t, (n) => n.index === 0);
+  await fill(first);
+  onTestFinished(async () =>
+    deleteBackups(
+      bed.monitor,
+      (await listBackups(await bed.engine())).saved.filter(({ topology }) => topology.id === t.id),
+      work(),
+    ),
+  );
+  await succeed('backup', t.name, t.name);
+  await bed.run(first, 'FLUSHALL');
+  await succeed('restore', t.name, t.name, '--yes');
+  expect(await bed.run(first, 'DBSIZE')).toBeGreaterThan(2000);
+  await bed.run(first, 'CONFIG', 'SET', 'hz', '17');
+  await succeed('apply', t.name, '--set', 'maxmemoryMb=12', '--image', 'redis:8.6');
+  const promoted = node(await bed.monitor.query(t.id, { relist: true }), (n) => observedRole(n) === 'master');
+  expect(await bed.run(promoted, 'CONFIG', 'GET', 'hz')).toEqual(['hz', '17']);
 });

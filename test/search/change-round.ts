@@ -1,10 +1,12 @@
 // Changes a topology with the command line, and takes the truth from its servers: whatever a command says, no data may
 // differ afterwards, and what it calls done must be so.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deleteBackups } from '../../src/app/backup';
 import { LABEL } from '../../src/docker/labels';
+import { listBackups } from '../../src/docker/volumes';
 import type { Persistence } from '../../src/domain/spec';
 import { cli } from '../engine/cli/command-line';
-import { Bed } from '../engine/create/bed';
+import { Bed, work } from '../engine/create/bed';
 import { pickOne } from '../lab/random';
 import { run } from '../lab/run';
 import type { Change, ChangePlan } from './plan-changes';
@@ -25,13 +27,15 @@ const docker = async (...args: string[]): Promise<string[]> =>
 export async function runChanges(plan: ChangePlan, hear: (line: string) => void): Promise<ChangeResult> {
   const bed = new Bed();
   const course: string[] = [];
+  let id: string | undefined;
   const say = (line: string): void => {
     course.push(line);
     hear(line);
   };
   try {
     const spec = await bed.spec(plan.shape, plan.image, plan.spec);
-    const { name } = await bed.create(spec, spec.auth === 'password' ? { password: PASSWORD } : {});
+    const { name } = spec;
+    ({ id } = await bed.create(spec, spec.auth === 'password' ? { password: PASSWORD } : {}));
     say(`${name}: ${plan.shape} of ${plan.image}, ${JSON.stringify(plan.spec)}`);
     const round = new ChangeRound(name, spec.persistence, say);
     for (const [step, change] of plan.changes.entries()) await round.change(change, step);
@@ -41,6 +45,13 @@ export async function runChanges(plan: ChangePlan, hear: (line: string) => void)
     say(`WRONG: ${problem}`);
     return { course, problem };
   } finally {
+    // A version change leaves a backup.
+    const { saved } = await listBackups(await bed.engine());
+    await deleteBackups(
+      bed.monitor,
+      saved.filter(({ topology }) => topology.id === id),
+      work(),
+    );
     await bed.dispose();
   }
 }

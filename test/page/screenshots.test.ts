@@ -181,7 +181,7 @@ for (const width of [290, 500, 1800]) {
 
 test.each(['en', 'zh-cn'])(
   'no status is cut off at usual widths in %s',
-  { timeout: 120_000 },
+  { tags: ['all'], timeout: 120_000 },
   async (lang) => {
     for (const name of ['mid-failover', 'cluster-failover', 'half-silent', 'troubled', 'copying', 'moving']) {
       const o = await show(name, { lang }, lang === 'en' ? {} : chinese());

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { DataRounds } from '../../search/data-rounds';
 import { CORE } from '../core';

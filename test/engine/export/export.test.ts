@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag posix
 // @module-tag docker
 import { randomBytes } from 'node:crypto';

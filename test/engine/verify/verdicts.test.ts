@@ -1,3 +1,4 @@
+// @module-tag slow
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';

@@ -105,7 +105,7 @@ journey(
     await workbench.quickInput.accept();
     await workbench.statusBarItem(/Saved .*-report\.md/).waitFor();
   },
-  { settings, tags: ['core'] },
+  { settings },
 );
 
 journey(

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { describeShape } from '../../../src/domain/describe';
 import { type AdditionRequest, additionObstacle } from '../../../src/domain/scaling/plan-addition';

@@ -1,5 +1,3 @@
-// @module-tag core
-
 import { expect } from 'vitest';
 import { recordTopology } from '../lab/run-record';
 import { Dashboard } from './dashboard';

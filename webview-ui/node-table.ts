@@ -88,15 +88,15 @@ function columnsOf(scene: Scene): readonly Column[] {
       label: t('State'),
       words: (node) => stateWords(node, scene),
     },
-    ...(snapshot.nodes.some(({ container }) => container.machine !== undefined)
-      ? [{ label: t('Machine'), words: ({ container }: NodeSnapshot) => container.machine ?? NOTHING }]
+    ...(snapshot.nodes.some(({ container }) => container?.machine !== undefined)
+      ? [{ label: t('Machine'), words: ({ container }: NodeSnapshot) => container?.machine ?? NOTHING }]
       : []),
     { label: t('Container address'), words: (node) => addressOf(node) ?? NOTHING },
     {
       label: t('Published port'),
       numeric: true,
-      words: ({ container }) => container.publishedPort?.toString() ?? NOTHING,
-      value: ({ container }) => container.publishedPort ?? -1,
+      words: ({ container }) => container?.publishedPort?.toString() ?? NOTHING,
+      value: ({ container }) => container?.publishedPort ?? -1,
     },
     { label: t('Offset'), ...figure((node) => data(node)?.replication.offset, number) },
     { label: t('Lag'), ...figure((node) => lagBytes(node, snapshot), formatBytes) },
@@ -104,7 +104,7 @@ function columnsOf(scene: Scene): readonly Column[] {
     { label: t('Server'), words: (node) => serverVersion(node) ?? NOTHING },
     {
       label: t('Container id'),
-      words: ({ container }) => (container.state === 'absent' ? NOTHING : shortId(container.id)),
+      words: ({ container }) => (!container ? NOTHING : shortId(container.id)),
     },
   ];
 }

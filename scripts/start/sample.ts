@@ -5,7 +5,7 @@ import { silentLog } from '../../src/domain/log';
 import type { OperationContext } from '../../src/domain/operation-context';
 import type { TopologySnapshot } from '../../src/domain/snapshot';
 import { defaultSpec } from '../../src/domain/spec';
-import { observedRole } from '../../src/domain/topology';
+import { containerOf, observedRole } from '../../src/domain/topology';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts, createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/remove-topology';
@@ -74,10 +74,10 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
       image: spec?.image ?? image,
       nodes: nodes.map((node) => ({
         name: node.name,
-        role: observedRole(node) ?? node.container.status,
+        role: observedRole(node) ?? containerOf(node).status,
         address: '127.0.0.1',
-        port: node.container.publishedPort ?? 'none',
-        containerId: shortId(node.container.id),
+        port: node.container?.publishedPort ?? 'none',
+        containerId: shortId(containerOf(node).id),
       })),
     };
   });

@@ -70,9 +70,9 @@ export async function demandWayIn(
     });
   refuseElsewhere(info.onlyOn);
   // Docker publishes ports on the machine that has its bridges.
-  if (nodes.some(({ container }) => hasBridge(container.networkId))) return;
+  if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
   // All ports are published alike, so one that leads to its server is enough.
-  const published = nodes.filter(({ container }) => container.publishedPort !== undefined);
+  const published = nodes.filter(({ container }) => container?.publishedPort !== undefined);
   const node = published.find(observedRole) ?? published[0];
   const place = node && publishedAt(engine, node.container);
   const target = node && monitor.targetTo(node.id);

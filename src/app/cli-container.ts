@@ -5,7 +5,7 @@ import { isLoopback } from '../domain/addresses';
 import { HOST_NAME } from '../domain/connection-code/connection-info';
 import { DATA_DIR } from '../domain/create/plan-topology';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { selfPeer } from '../domain/topology';
+import { containerOf, selfPeer } from '../domain/topology';
 import { SERVER_UID } from '../operations/create/inspect-image';
 
 /** The container in which redis-cli runs. It is released when redis-cli has ended. */
@@ -28,7 +28,7 @@ export async function cliContainerOf(
   args: readonly string[],
   signal: AbortSignal,
 ): Promise<CliContainer> {
-  const { id, image, ip, volumeName, cutOffFrom, publishedOn = HOST_NAME } = node.container;
+  const { id, image, ip, volumeName, cutOffFrom, publishedOn = HOST_NAME } = containerOf(node);
   const own: CliContainer = { id, release: async () => {} };
   const isMisled =
     topology.origin === 'created' &&

@@ -192,10 +192,12 @@ export function creationSummary(
 
 /** What removing a topology deletes, line by line. */
 export function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
-  const all = [...nodes, ...(missing?.nodes ?? [])];
   const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
-  const volumes = new Set(all.flatMap(({ container }) => container.volumeName ?? []));
-  const networks = [...new Set(nodes.flatMap(({ container }) => container.networkName ?? []))];
+  const volumes = new Set([
+    ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
+    ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
+  ]);
+  const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
   return [
     text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
     text('Volumes and their data: {0}', volumes.size),
@@ -228,7 +230,7 @@ function removeRestLater(app: Application, topology: TopologySnapshot): void {
   const { log, monitor } = app;
   const unsubscribe = monitor.store.subscribe(() => {
     const rest = monitor.store.get(topology.id);
-    if (rest?.nodes.some(({ container }) => container.machineIsAway)) return;
+    if (rest?.nodes.some(({ container }) => container?.machineIsAway)) return;
     unsubscribe();
     // Somebody else was faster, or another engine is used now.
     if (!rest) return;

@@ -4,6 +4,7 @@ import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { containerOf } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 
 /**
@@ -24,7 +25,7 @@ export async function enterPassword(
   });
   for (const node of nodes) {
     const { name } = node;
-    const isIt = (n: NodeSnapshot) => n.container.id === node.container.id && n.port === node.port;
+    const isIt = (n: NodeSnapshot) => n.container?.id === containerOf(node).id && n.port === node.port;
     operation.step(text('Trying the password on {0}', name));
     monitor.discovery.tryLogin(node, login);
     monitor.reopen(node);
@@ -56,7 +57,7 @@ export async function unlockTopology(
   login: Login,
   operation: OperationContext,
 ): Promise<TopologySnapshot> {
-  const serverOf = ({ container, port }: NodeSnapshot): string => `${container.id}:${port}`;
+  const serverOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
   const tried = new Set<string>();
   const rejections: Failure[] = [];
   let current = topology;

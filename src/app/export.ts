@@ -10,6 +10,7 @@ import { composeFiles } from '../domain/export/compose';
 import { Failure } from '../domain/failure';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { containerOf } from '../domain/topology';
 import { freeName } from '../domain/validate-spec';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { freePortsFor, highestPort } from '../operations/create/create-topology';
@@ -61,7 +62,7 @@ export async function blueprintNow(
   }
   const { modules, exportedEntryPoint, moduleConf } = await serverStartOf(
     engine,
-    first.container.image,
+    containerOf(first).image,
     signal,
   );
   const published = topology.nodes.flatMap((node) => publishedPort(node) ?? []);
@@ -69,7 +70,7 @@ export async function blueprintNow(
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
     name: form === 'script' ? freeName(plainName(topology.name), namesInUse(monitor)) : undefined,
     ports: await freePortsFor(engine, published, highestPort(topology.shape)),
-    server: await serverVersionOf(engine, first.container.image, signal),
+    server: await serverVersionOf(engine, containerOf(first).image, signal),
     modules,
     entryPoint: exportedEntryPoint,
     moduleConf,
@@ -80,5 +81,5 @@ export async function blueprintNow(
 const namesInUse = ({ store }: EngineMonitor): string[] =>
   store.topologies.flatMap(({ name, nodes }) => [
     plainName(name),
-    ...nodes.flatMap(({ container }) => container.networkName ?? []),
+    ...nodes.flatMap(({ container }) => container?.networkName ?? []),
   ]);

@@ -1,5 +1,6 @@
 import type { NodeSnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
+import { containerOf } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import {
   deletedByStopping,
@@ -56,7 +57,7 @@ export function sharedContainerWarnings(
 ): Text[] {
   const all = store.topologies.flatMap((topology) => topology.nodes);
   return sharedContainers(nodes, all).map((servers) =>
-    describe(servers[0].container.name, servers.map(({ name }) => name).join(', ')),
+    describe(containerOf(servers[0]).name, servers.map(({ name }) => name).join(', ')),
   );
 }
 
@@ -69,10 +70,10 @@ function sharedContainers(
   all: readonly NodeSnapshot[],
 ): readonly (readonly [NodeSnapshot, ...NodeSnapshot[]])[] {
   const isAmong = (nodes: readonly NodeSnapshot[], one: NodeSnapshot) =>
-    nodes.some((n) => n.container.id === one.container.id && n.port === one.port);
-  return [...new Set(chosen.map(({ container }) => container.id))].flatMap((id) => {
+    nodes.some((n) => n.container?.id === one.container?.id && n.port === one.port);
+  return [...new Set(chosen.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
     const servers: NodeSnapshot[] = [];
-    for (const node of all) if (node.container.id === id && !isAmong(servers, node)) servers.push(node);
+    for (const node of all) if (node.container?.id === id && !isAmong(servers, node)) servers.push(node);
     const [first, ...others] = servers;
     return first && servers.some((server) => !isAmong(chosen, server)) ? [[first, ...others] as const] : [];
   });

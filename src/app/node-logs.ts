@@ -1,8 +1,9 @@
 import { followLogs, readLogTail } from '../docker/logs';
 import { Failure } from '../domain/failure';
 import { maskSecrets } from '../domain/mask';
-import type { NodeSnapshot } from '../domain/snapshot';
+import type { ContainerNode, NodeSnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { hasContainer } from '../domain/topology';
 import type { Application } from './application';
 
 /** How many lines of a log are read unless the user says otherwise. */
@@ -59,8 +60,10 @@ export function linesToRead(tail: number): number {
 }
 
 /** Servers in one container share their log. */
-const onePerContainer = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
-  nodes.filter((node) => nodes.find(({ container }) => container.id === node.container.id) === node);
+const onePerContainer = (nodes: readonly NodeSnapshot[]): ContainerNode[] =>
+  nodes
+    .filter(hasContainer)
+    .filter((node) => nodes.find((n) => n.container?.id === node.container.id) === node);
 
 /** @param named whether each line begins with the name of its node */
 export const logLines = (log: NodeLog, named: boolean): string[] =>

@@ -3,7 +3,7 @@ import type { Finding } from '../domain/findings/rule';
 import { repairText } from '../domain/repair/repair';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { render, type Text, type Translate } from '../domain/text';
-import { lagBytes, masterOf, observedRole, ownSlots } from '../domain/topology';
+import { hostOf, lagBytes, masterOf, observedRole, ownSlots } from '../domain/topology';
 import { topologyHealth } from '../domain/topology-health';
 import type { Resharded } from './proposals/reshard';
 import type { RepairResult } from './repair';
@@ -38,9 +38,12 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
     lagBytes: lagBytes(node, topology),
     slots: observedRole(node) === 'master' ? ownSlots(node) : [],
     unreachable: answer.kind === 'unreachable' ? answer.cause : undefined,
-    container: { id: container.id, name: container.name, image: container.image, state: container.state },
-    address: { host: container.ip, port },
-    publishedPort: container.publishedPort,
+    // Released programs expect every node to have this field.
+    container: container
+      ? { id: container.id, name: container.name, image: container.image, state: container.state }
+      : { id: '', name, image: '', state: 'absent' as const },
+    address: { host: hostOf(node), port },
+    publishedPort: container?.publishedPort,
   };
 }
 

@@ -22,6 +22,7 @@ import {
 import { chooseStrategy, type StrategyChoice, strategiesOf } from '../domain/repair/strategy';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
+import { hasContainer } from '../domain/topology';
 import type { Examination } from '../monitor/diagnostics';
 import { readStartup } from '../monitor/discovery/startup';
 import { checkRepair } from '../operations/repair/check-repair';
@@ -150,7 +151,8 @@ async function editsFor(
   if (topology.origin !== 'discovered') return [];
   const engine = await monitor.connect();
   const sources = topology.nodes
-    .filter(({ container }) => container.state !== 'absent' && !container.machineIsAway)
+    .filter(hasContainer)
+    .filter(({ container }) => !container.machineIsAway)
     .map(async ({ id, container }) => [id, (await readStartup(engine, container.id)).source] as const);
   return lastingEdits(plan, topology, new Map(await Promise.all(sources)));
 }

@@ -9,6 +9,7 @@ import { configWords } from '../domain/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { MOST_ENTRIES } from '../domain/timeline/timeline';
+import { containerOf, hasContainer } from '../domain/topology';
 import { serverVersionOf } from '../operations/create/inspect-image';
 import type { Application } from './application';
 import { verifyTopology } from './repair';
@@ -54,8 +55,6 @@ export async function reportTopology(
 
 const AT_A_TIME = 6;
 
-const hasContainer = ({ container }: NodeSnapshot): boolean => container.state !== 'absent';
-
 async function readSetup(app: Application, topologyId: string, operation: OperationContext): Promise<Setup> {
   const topology = await queryTopology(app, topologyId);
   operation.step(text('Reading the configuration of {0}', topology.name));
@@ -74,7 +73,7 @@ async function readWiring(
   nodes: readonly ReadNode[],
   signal: AbortSignal,
 ): Promise<Wiring | undefined> {
-  const image = nodes[0]?.node.container.image;
+  const image = nodes[0]?.node.container?.image;
   // How other servers log in to each other, and under which addresses, is up to whoever created them.
   if (topology.origin !== 'created' || image === undefined) return undefined;
   const server = await serverVersionOf(await monitor.connect(), image, signal);
@@ -114,7 +113,12 @@ async function readEvents(
   signal: AbortSignal,
 ): Promise<SentinelLog> {
   try {
-    const log = await readLogTail(await monitor.connect(), container.id, LOG_LINES, signal);
+    const log = await readLogTail(
+      await monitor.connect(),
+      containerOf({ name, container }).id,
+      LOG_LINES,
+      signal,
+    );
     return {
       node: name,
       events: log

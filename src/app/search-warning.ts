@@ -5,7 +5,7 @@ import { isAnnouncedSearch } from '../domain/create/loopback-relay';
 import { SEARCH_ADVICE, SEARCH_HANGS } from '../domain/findings/search';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
-import { ownSlots } from '../domain/topology';
+import { containerOf, hostOf, ownSlots } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { searchVersionIn } from '../redis/query-evidence';
 
@@ -20,9 +20,9 @@ export async function searchWarning(
 ): Promise<Text | undefined> {
   const [node] = topology.nodes.filter((one) => ownSlots(one).length > 0);
   if (!node || topology.nodes.length === 1 || announcedFor(topology) !== 'host') return undefined;
-  if (isLoopback(node.container.ip ?? '')) return undefined;
+  if (isLoopback(hostOf(node) ?? '')) return undefined;
   const [modules] = await (await monitor.connectionTo(node.id)).batch([['MODULE', 'LIST']]);
   if (!isAnnouncedSearch(searchVersionIn(modules) ?? 0)) return undefined;
-  if (await startRelay(await monitor.connect(), node.container.id, signal)) return undefined;
+  if (await startRelay(await monitor.connect(), containerOf(node).id, signal)) return undefined;
   return text('{0} {1}', SEARCH_HANGS, SEARCH_ADVICE);
 }

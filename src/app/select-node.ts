@@ -1,7 +1,7 @@
 import { Failure } from '../domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
-import { findNodeByName, observedRole } from '../domain/topology';
+import { findNodeByName, hasContainer, observedRole } from '../domain/topology';
 
 /**
  * Finds a node by name or id, or the first that has the role `master`, `replica` or `sentinel`.
@@ -26,9 +26,9 @@ export function selectNode(topology: TopologySnapshot, wanted?: string): NodeSna
  * @throws Failure
  */
 export function selectContainerNodes(topology: TopologySnapshot, wanted: readonly string[]): NodeSnapshot[] {
-  if (wanted.length === 0) return topology.nodes.filter(({ container }) => container.state !== 'absent');
+  if (wanted.length === 0) return topology.nodes.filter(hasContainer);
   const nodes = [...new Set(wanted.map((one) => selectNode(topology, one)))];
-  const absent = nodes.find(({ container }) => container.state === 'absent');
+  const absent = nodes.find(({ container }) => !container);
   if (absent) throw new Failure(text('{0} has no container on this engine', absent.name));
   return nodes;
 }

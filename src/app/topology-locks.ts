@@ -92,7 +92,7 @@ export class TopologyLocks {
  * the ids of its containers do not.
  */
 function lockName({ id, origin, nodes }: TopologySnapshot): string {
-  const [first] = nodes.flatMap(({ container }) => container.id || []).sort();
+  const [first] = nodes.flatMap(({ container }) => container?.id || []).sort();
   return origin === 'discovered' && first ? first : id;
 }
 

@@ -17,10 +17,8 @@ type PublishedPort = Pick<ContainerFacts, 'publishedPort' | 'publishedOn' | 'mac
  * Where a container's port is published, as seen from this machine; undefined if it is not.
  * @param engine the engine's id, which is the address it listens on
  */
-export function publishedAt(
-  engine: string,
-  { publishedPort, publishedOn = '', machine = machineOf(engine) }: PublishedPort,
-): Published | undefined {
+export function publishedAt(engine: string, container: PublishedPort | undefined): Published | undefined {
+  const { publishedPort, publishedOn = '', machine = machineOf(engine) } = container ?? {};
   if (publishedPort === undefined) return undefined;
   const anyAddress = ['', '0.0.0.0', '::'].includes(publishedOn);
   const loopback = anyAddress ? machine === undefined : isLoopback(publishedOn);

@@ -6,7 +6,7 @@ import { observedRole, ownSlots, usesTls } from './topology';
 export type Capability = 'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
 
 export function capabilities(node: NodeSnapshot): readonly Capability[] {
-  switch (node.container.state) {
+  switch (node.container?.state) {
     case 'running':
       return ['stoppable', 'pausable', 'reachable', 'logs'];
     case 'paused':
@@ -18,7 +18,7 @@ export function capabilities(node: NodeSnapshot): readonly Capability[] {
       return ['startable', 'logs'];
     case 'dead':
     case 'removing':
-    case 'absent':
+    case undefined:
       return [];
   }
 }
@@ -44,7 +44,7 @@ export function discoveredCapabilities(
   { container, answer }: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
 ): readonly FoundCapability[] {
-  if (origin !== 'discovered' || container.state === 'absent') return [];
+  if (origin !== 'discovered' || !container) return [];
   const locked = answer.kind === 'unreachable' && answer.reason === 'auth';
   return locked ? ['ignorable', 'locked'] : ['ignorable'];
 }
@@ -63,7 +63,7 @@ export function nodeCapabilities(
   topology: TopologySnapshot,
 ): readonly string[] {
   // On a master, failover hands over its role; on a replica, it makes that replica take over.
-  const present = node.container.state !== 'absent';
+  const present = node.container !== undefined;
   const switchable = role !== 'sentinel' && topology.state === 'complete' && present;
   const drainable = role === 'master' && topology.state === 'complete' && ownSlots(node).length > 0;
   return [
@@ -142,7 +142,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (topology.state === 'complete' && topology.shape === 'cluster' && able.has('reachable')) {
     found.push('movable');
     // No single address leads to the ports of several machines.
-    const machines = new Set(topology.nodes.map(({ container }) => container.machine));
+    const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
     if (machines.size === 1) found.push('announceable');
   }
   if (openSlots(topology).length > 0) found.push('unfinished');

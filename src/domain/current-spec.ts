@@ -11,7 +11,7 @@ import { masterNameProblem } from './validate-spec';
  */
 export function specToRepeat(snapshot: TopologySnapshot): Spec {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const image = snapshot.nodes[0]?.container.image ?? '';
+  const image = snapshot.nodes[0]?.container?.image ?? '';
   const known = snapshot.spec?.shape === snapshot.shape ? snapshot.spec : undefined;
   const made = known ?? {
     ...defaultSpec(snapshot.shape, snapshot.name, image),

@@ -2,7 +2,7 @@ import { nodeSpecs } from './create/plan-topology';
 import { describeProgress } from './exercise/progress';
 import type { Finding } from './findings/rule';
 import { formatBytes } from './format';
-import { nodeHealth } from './node-health';
+import { containerHealth, nodeHealth } from './node-health';
 import { outageOf } from './outage';
 import { clientRefusal } from './refusals';
 import { type Sizes, sizesOf } from './scaling/sizes';
@@ -16,7 +16,7 @@ import { seriousIn } from './topology-health';
 export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot): Text {
   const health = nodeHealth(node, snapshot);
   const role = observedRole(node);
-  if (role === undefined || node.container.state !== 'running') return health.sentence;
+  if (role === undefined || containerHealth(node)) return health.sentence;
   if (role === 'sentinel')
     return health.level === 'ok' ? text('sentinel') : text('sentinel · {0}', health.sentence);
   if (role === 'master') return describeMaster(node, health.level === 'ok' ? undefined : health.sentence);
@@ -46,7 +46,7 @@ function masterAddress(node: NodeSnapshot): string {
 /** A node's state in very few words, if it is unusual; undefined if all is well or the node has not been asked yet. */
 export function unusualState(node: NodeSnapshot): Text | undefined {
   const { container, answer } = node;
-  switch (container.state) {
+  switch (container?.state) {
     case 'paused':
       return text('paused');
     case 'created':
@@ -59,14 +59,14 @@ export function unusualState(node: NodeSnapshot): Text | undefined {
       return text('being removed');
     case 'dead':
       return text('dead');
-    case 'absent':
-      return text('no container');
+    case undefined:
     case 'running':
       return clientRefusal(node) ? text('rejects clients') : unusualAnswer(answer);
   }
 }
 
 function unusualAnswer(answer: Answer): Text | undefined {
+  if (answer.kind === 'notAsked') return text('no container');
   if (answer.kind === 'unreachable') {
     if (answer.reason === 'loading') return text('loading data');
     if (answer.reason === 'cutOff') return text('cut off');

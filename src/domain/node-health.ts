@@ -19,6 +19,7 @@ const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 
 /** Health of a node whose container is not running; undefined if it runs. */
 export function containerHealth(node: NodeSnapshot): Health | undefined {
+  if (!node.container) return undefined;
   const { state, status } = node.container;
   switch (state) {
     case 'running':
@@ -31,8 +32,7 @@ export function containerHealth(node: NodeSnapshot): Health | undefined {
       return health('off', text('never started'));
     case 'removing':
       return health('pending', text('being removed'));
-    case 'absent':
-      return health('error', text('no container on this engine has its address'));
+
     case 'dead':
       return health('error', text('dead: the engine could not remove it'));
     case 'exited':
@@ -67,7 +67,7 @@ function failureText({ what, why, next }: NonNullable<Unreachable['failure']>): 
 
 /** Whether some servers have been found but have not answered yet, so that little can be said about the topology. */
 export const isBeingChecked = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.some((n) => n.answer.kind === 'pending' && n.container.state === 'running');
+  nodes.some((n) => n.answer.kind === 'pending' && n.container?.state === 'running');
 
 /** Health of one node, judged by its last answer. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
@@ -78,6 +78,8 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
     case 'pending':
     case 'notRunning':
       return health('pending', text('not checked yet'));
+    case 'notAsked':
+      return health('error', text('no container on this engine has its address'));
     case 'unreachable':
       return clientRefusal(node)
         ? health('error', text('rejects clients: {0}', answer.cause))
@@ -137,7 +139,9 @@ export function isBeingDemoted(node: NodeSnapshot, snapshot: TopologySnapshot): 
 
 /** Whether a node was found not to respond, unlike one that has not been asked yet. */
 export const isSilent = (node: NodeSnapshot | undefined): boolean =>
-  node?.answer.kind === 'unreachable' || node?.answer.kind === 'notRunning';
+  node?.answer.kind === 'unreachable' ||
+  node?.answer.kind === 'notRunning' ||
+  node?.answer.kind === 'notAsked';
 
 /** The nodes with problems, the first three as "name: problem", and how serious that is for the topology. */
 export function troubles(

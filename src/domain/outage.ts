@@ -5,7 +5,7 @@ import { isBeingChecked, nodeHealth, sentinelViews } from './node-health';
 import { clientRefusal, turnsUsAway } from './refusals';
 import { lostSlots } from './slots/slot-owners';
 import { formatSlots, type SlotRange } from './slots/slot-ranges';
-import type { Health, NodeSnapshot, TopologySnapshot } from './snapshot';
+import type { ContainerFacts, Health, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { type Text, text } from './text';
 import {
   isAt,
@@ -151,7 +151,7 @@ export function healthDuring(
 
 function notResponding(headless: readonly Shard[], snapshot: TopologySnapshot): Text {
   const lost = headless.flatMap((shard) => followed(shard.replicas, snapshot) ?? []);
-  const away = lost.map(({ container }) => (container.machineIsAway ? container.machine : undefined));
+  const away = lost.map(({ container }) => (container?.machineIsAway ? container?.machine : undefined));
   const [machine, ...others] = new Set(away);
   if (machine !== undefined && others.length === 0) return text('The machine {0} is not responding', machine);
   const names = lost.map(({ name }) => name);
@@ -203,17 +203,17 @@ function silentSince(node: NodeSnapshot | undefined): number | undefined {
 }
 
 /** The exit code of a container that has exited, from the engine's status. */
-export const exitCodeOf = ({ status }: NodeSnapshot['container']): string | undefined =>
-  /^Exited \((\d+)\)/.exec(status)?.[1];
+export const exitCodeOf = (container: ContainerFacts | undefined): string | undefined =>
+  /^Exited \((\d+)\)/.exec(container?.status ?? '')?.[1];
 
 function causeOf(lost: NodeSnapshot | undefined): Text {
   if (!lost) return text('No node reports that it is the master');
   const { container, answer } = lost;
   const code = exitCodeOf(container);
-  if (container.state === 'paused') return text('Paused');
+  if (container?.state === 'paused') return text('Paused');
   if (code !== undefined) return text('Exited with code {0}', code);
-  if (container.cutOffFrom !== undefined) return text('Cut off from its network');
-  if (container.machineIsAway) return text('Its machine {0} is not responding', container.machine ?? '');
+  if (container?.cutOffFrom !== undefined) return text('Cut off from its network');
+  if (container?.machineIsAway) return text('Its machine {0} is not responding', container?.machine ?? '');
   if (answer.kind === 'unreachable') return text('Not responding: {0}', answer.cause);
   return text('Its container is not running');
 }
@@ -228,10 +228,10 @@ function bringBack(node: NodeSnapshot): Text {
   const { name, container, answer } = node;
   if (clientRefusal(node) || (answer.kind === 'unreachable' && answer.reason === 'loading'))
     return text('Wait for {0}', name);
-  if (container.machineIsAway) return text('Start the machine {0}', container.machine ?? '');
-  if (container.cutOffFrom !== undefined) return text('Reconnect {0} to its network', name);
-  if (container.state === 'paused') return text('Unpause {0}', name);
-  return container.state === 'running' ? text('Restart {0}', name) : text('Start {0}', name);
+  if (container?.machineIsAway) return text('Start the machine {0}', container?.machine ?? '');
+  if (container?.cutOffFrom !== undefined) return text('Reconnect {0} to its network', name);
+  if (container?.state === 'paused') return text('Unpause {0}', name);
+  return container?.state === 'running' ? text('Restart {0}', name) : text('Start {0}', name);
 }
 
 function underSentinels(snapshot: TopologySnapshot, course: FailoverCourse | undefined): Text {

@@ -8,22 +8,13 @@ import type { Text } from './text';
 /** The role a node was created for, from its labels. */
 export type IntendedRole = 'master' | 'replica' | 'sentinel';
 
-/** `absent`: other nodes mention this node, but no container of this engine has its address. */
-export type ContainerState =
-  | 'created'
-  | 'running'
-  | 'paused'
-  | 'restarting'
-  | 'exited'
-  | 'dead'
-  | 'removing'
-  | 'absent';
+export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'exited' | 'dead' | 'removing';
 
 /**
  * Who created a topology: this extension (`created`), or anyone else, by hand, with Compose or otherwise
- * (`discovered`).
+ * (`discovered`). Servers that are watched by `address` have no engine, and are only read.
  */
-type Origin = 'created' | 'discovered';
+type Origin = 'created' | 'discovered' | 'address';
 
 /** The container a node runs in, as the engine last described it. */
 export interface ContainerFacts {
@@ -185,8 +176,17 @@ export type Answer =
     }
   /** The container is stopped or paused, so the node was not asked. */
   | { readonly kind: 'notRunning'; readonly since: number }
+  /** We have no way to ask it, which is no fault of the node. What others say about it is in hearsay.ts. */
+  | { readonly kind: 'notAsked'; readonly reason: NotAskedReason; readonly cause?: string }
   /** Not asked yet. */
   | { readonly kind: 'pending' };
+
+/**
+ * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a
+ * port forward. `noConsent`: it requires a password, and the user has not allowed sending it there. `noLogin`: it does
+ * not accept the login that we have.
+ */
+export type NotAskedReason = 'elsewhere' | 'outOfReach' | 'noConsent' | 'noLogin';
 
 /**
  * `trust`: one side of the TLS connection rejected the other's certificate. `cutOff`: its container is connected to no
@@ -210,9 +210,12 @@ export interface NodeSnapshot {
   /** Shard the node was created for, from 0; undefined for sentinels. */
   readonly shard: number | undefined;
   readonly index: number;
-  /** Port the server listens on inside its container. */
+  /** Its host, unless its container has the address. Read it with `hostOf`. */
+  readonly host?: string | undefined;
+  /** The port that the server listens on; inside its container, if it has one. */
   readonly port: number;
-  readonly container: ContainerFacts;
+  /** Undefined for a server outside the engine. */
+  readonly container?: ContainerFacts | undefined;
   /** Discovered nodes: any other `ip:port` under which other nodes mention it. */
   readonly addresses?: readonly string[];
   /**
@@ -226,8 +229,23 @@ export interface NodeSnapshot {
   readonly evidence?: NodeEvidence | undefined;
 }
 
+/** A node that runs in a container of the engine, as every node does that was created here. */
+export interface ContainerNode extends NodeSnapshot {
+  readonly container: ContainerFacts;
+}
+
+/** A node of which only the volume is left. */
+export interface MissingNode extends NodeSnapshot {
+  readonly container?: undefined;
+  readonly remains: {
+    readonly containerName: string;
+    readonly volumeName: string;
+    readonly machine: string | undefined;
+  };
+}
+
 /** A node whose container was created to extend an existing topology, but which has not joined it yet. */
-export interface JoiningNode extends Omit<NodeSnapshot, 'answer'> {
+export interface JoiningNode extends Omit<ContainerNode, 'answer'> {
   /** The addition it belongs to. The nodes of one addition are finished or removed together. */
   readonly addition: string;
   /** How many nodes that addition has. */
@@ -244,8 +262,7 @@ export type TopologyState = 'complete' | 'incomplete' | 'partial' | 'creating';
 
 /** What was removed from a topology, for example by `docker system prune`, while the volumes of its nodes remained. */
 export interface MissingParts {
-  /** Nodes of which only the volume is left. Their containers are `absent`. */
-  readonly nodes: readonly NodeSnapshot[];
+  readonly nodes: readonly MissingNode[];
   /** Its network is gone, or is no longer the one that its containers were connected to. */
   readonly network: boolean;
   /** The same for the container whose network the nodes share. */

@@ -95,7 +95,7 @@ function exerciseHealth(snapshot: TopologySnapshot, progress: Text): Health {
 function healthSoFar(snapshot: TopologySnapshot): Health {
   if (snapshot.state === 'creating') return health('pending', text('Being created'));
   const { name, missing, nodes } = snapshot;
-  if (missing && (missing.network || missing.holder || !nodes.some((n) => n.container.state === 'running')))
+  if (missing && (missing.network || missing.holder || !nodes.some((n) => n.container?.state === 'running')))
     return health('error', describeMissing(name, missing));
   if (snapshot.nodes.length === 0) return health('warning', text('Only its network or volumes remain'));
   if (snapshot.state === 'incomplete') return health('warning', text('Its creation was not finished'));

@@ -1,6 +1,14 @@
 import { Failure } from './failure';
 import type { SlotRange } from './slots/slot-ranges';
-import type { ClusterPeer, ClusterView, NodeSnapshot, ReplicaSeen, TopologySnapshot } from './snapshot';
+import type {
+  ClusterPeer,
+  ClusterView,
+  ContainerFacts,
+  ContainerNode,
+  NodeSnapshot,
+  ReplicaSeen,
+  TopologySnapshot,
+} from './snapshot';
 import { text } from './text';
 
 /** A master and the replicas under it. `master` is undefined when none of its nodes answers as master. */
@@ -47,9 +55,28 @@ export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
   return selfPeer(node)?.slots ?? [];
 }
 
+export const hasContainer = (node: NodeSnapshot): node is ContainerNode => node.container !== undefined;
+
+/** The container of a node, for work that needs one. @throws Failure */
+export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'container'>): ContainerFacts {
+  if (container) return container;
+  throw new Failure(text('{0} has no container on this engine', name), {
+    next: text('Do this on the machine where its server runs.'),
+  });
+}
+
+/** Whether a node's container has a process, even a frozen one. */
+export const isUp = ({ container }: NodeSnapshot): boolean =>
+  container?.state === 'running' || container?.state === 'paused';
+
+/** The host at which other nodes reach it; undefined if its container has no address now. */
+export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'host'>): string | undefined =>
+  container?.ip ?? host;
+
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
-export function addressOf({ container, port, addresses }: NodeSnapshot): string | undefined {
-  return container.ip ? `${container.ip}:${port}` : addresses?.[0];
+export function addressOf(node: NodeSnapshot): string | undefined {
+  const host = hostOf(node);
+  return host ? `${host}:${node.port}` : node.addresses?.[0];
 }
 
 /**
@@ -61,7 +88,7 @@ export const serversBeside = (
   { container, port }: NodeSnapshot,
   all: readonly NodeSnapshot[],
 ): readonly NodeSnapshot[] =>
-  all.filter((other) => other.container.id === container.id && other.port !== port);
+  all.filter((other) => container && other.container?.id === container.id && other.port !== port);
 
 /** The node at an address of the topology's network. Use only where servers report nothing better than addresses. */
 export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): NodeSnapshot | undefined {
@@ -70,7 +97,7 @@ export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): No
 
 /** A container that is cut off has lost its address. Its port still tells which node others mean, if only one has it. */
 function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
-  const [node, ...more] = nodes.filter((n) => n.port === port && n.container.cutOffFrom !== undefined);
+  const [node, ...more] = nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined);
   return more.length === 0 ? node : undefined;
 }
 
@@ -78,7 +105,7 @@ function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | und
 export function isAt(node: NodeSnapshot, ip: string, port: number): boolean {
   const { name, container, addresses } = node;
   if (addresses?.includes(`${ip}:${port}`)) return true;
-  return node.port === port && (container.ip === ip || name === ip || container.name === ip);
+  return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
 
 /** The node that a replica says it replicates: by node id in a cluster, otherwise by address. */
@@ -123,7 +150,7 @@ export function slotsElsewhere(
   node: NodeSnapshot,
   { nodes }: TopologySnapshot,
 ): readonly SlotRange[] | undefined {
-  if (node.container.state !== 'absent') return undefined;
+  if (node.container !== undefined) return undefined;
   for (const { answer } of nodes) {
     if (answer.kind !== 'data') continue;
     const { cluster, replication } = answer;
@@ -187,7 +214,7 @@ function masterByHearsay(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
   for (const { answer } of nodes) {
     const view = answer.kind === 'data' ? answer.cluster : undefined;
     const masterId = view?.peers.find((p) =>
-      node.container.cutOffFrom === undefined
+      node.container?.cutOffFrom === undefined
         ? isAt(node, p.ip, p.port)
         : nodeAt(snapshot, p.ip, p.port) === node,
     )?.masterId;

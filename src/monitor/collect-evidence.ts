@@ -28,7 +28,7 @@ import { parseLog } from '../domain/logs/parse-log';
 import { readSentinelFile } from '../domain/parse/sentinel';
 import { keySlot } from '../domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { observedRole, ownSlots, selfPeer, serversBeside } from '../domain/topology';
+import { containerOf, hostOf, observedRole, ownSlots, selfPeer, serversBeside } from '../domain/topology';
 import { NodeConnection } from '../redis/connection';
 import { dialTcp, type Target } from '../redis/dial';
 import { areWritesPaused, askMissingCommands, passwordFingerprint } from '../redis/query-access';
@@ -83,14 +83,14 @@ export async function gatherEvidence(
   const { engine } = round;
   const isMaster = observedRole(node) === 'master';
   const [inspected, server, writesPaused] = await Promise.all([
-    trying('container', () => inspectContainer(engine, node.container.id)),
+    trying('container', () => inspectContainer(engine, containerOf(node).id)),
     trying('server', () => serverEvidence(node, before, round)),
     isMaster ? trying('pause', () => probeWrites(node, round)) : undefined,
   ]);
   const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
   const startup =
     isMaster || hasNoLink(node) || !hasSettings
-      ? await trying('startup', () => readStartup(engine, node.container.id))
+      ? await trying('startup', () => readStartup(engine, containerOf(node).id))
       : undefined;
   const path = server?.configFile || startup?.configFile || pathInCommand(inspected?.Args);
   const evidence: NodeEvidence = {
@@ -112,10 +112,10 @@ export async function gatherEvidence(
         : undefined,
     searchMisses: server && (await trying('search', () => portsSearchMisses(engine, node, server.evidence))),
     certificate: round.certified
-      ? await trying('certificate', () => certificateEvidence(round.engine, node.container.id))
+      ? await trying('certificate', () => certificateEvidence(round.engine, containerOf(node).id))
       : undefined,
     coreShare: isSilent(node)
-      ? await trying('processor', () => cpuUsage(round.engine, node.container.id))
+      ? await trying('processor', () => cpuUsage(round.engine, containerOf(node).id))
       : undefined,
   };
   const examined = { ...node, evidence };
@@ -195,7 +195,7 @@ const sameLimit = (now: ConfigEvidence | undefined, before: ConfigEvidence | und
 async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
   if (!engine.local) return false;
   let reachable: boolean | undefined;
-  for (const at of [{ ip: node.container.ip, port: node.port }, selfPeer(node)]) {
+  for (const at of [{ ip: hostOf(node), port: node.port }, selfPeer(node)]) {
     if (!at?.ip || reachable) continue;
     try {
       (await dialTcp(at.ip, at.port)).destroy();
@@ -222,7 +222,7 @@ async function misannounced(
   const target = targetTo(node.id);
   if (!target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
-  const neighbour = running.find((container) => container !== node.container.id) ?? node.container.id;
+  const neighbour = running.find((container) => container !== containerOf(node).id) ?? containerOf(node).id;
   const tunnel = () => openTunnel(engine, neighbour, port, { host: ip });
   const met: string[] = [];
   for (const way of [
@@ -249,7 +249,7 @@ async function sentinelFile(
   node: NodeSnapshot,
   path: string,
 ): Promise<Pick<NodeEvidence, 'file' | 'settings'>> {
-  const content = (await readFile(engine, node.container.id, path))?.toString('utf8');
+  const content = (await readFile(engine, containerOf(node).id, path))?.toString('utf8');
   if (content === undefined) return {};
   return {
     file: readSentinelFile(path, content, passwordFingerprint),
@@ -262,7 +262,7 @@ const pathInCommand = (args: readonly string[] | undefined): string | undefined 
   args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
 
 const isSilent = ({ container, answer }: NodeSnapshot): boolean =>
-  container.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
+  container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
 
 type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
 

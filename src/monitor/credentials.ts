@@ -9,6 +9,7 @@ import { type Login, loginAs, ownLogin, type Secrets } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { UserName } from '../domain/spec';
 import { text } from '../domain/text';
+import { containerOf, hasContainer } from '../domain/topology';
 import type { TlsIdentity } from '../redis/tls';
 import type { Discovery } from './discovery/discovery';
 import type { Store } from './store';
@@ -98,7 +99,7 @@ export class Credentials {
     const ours = topology.origin === 'created' ? topology : this.#ownTopologyOf(node);
     if (!ours) return this.#options.discovery.identityOf(node);
     const authority = await this.#authorities.of(engine, ours);
-    return authority === undefined ? undefined : { authority, name: node.container.name };
+    return authority === undefined ? undefined : { authority, name: containerOf(node).name };
   }
 
   /** Stores the secrets of a topology that is being created, so that they need not be read back. */
@@ -119,7 +120,7 @@ export class Credentials {
 
   /** The topology created here that a container belongs to. */
   #ownTopologyOf({ container }: NodeSnapshot): TopologySnapshot | undefined {
-    const isThis = (n: NodeSnapshot) => n.container.id === container.id;
+    const isThis = (n: NodeSnapshot) => n.container?.id === container?.id;
     return this.#options.store.topologies.find((t) => t.origin === 'created' && t.nodes.some(isThis));
   }
 }
@@ -157,7 +158,7 @@ class Passwords {
  * Without a readable spec, it is unknown whether the topology has users or a single password, so both files are tried.
  */
 async function readSecrets(engine: Engine, topology: TopologySnapshot): Promise<Secrets> {
-  for (const { container } of topology.nodes) {
+  for (const { container } of topology.nodes.filter(hasContainer)) {
     const file = await readFile(engine, container.id, `${DATA_DIR}/${USERS_FILE}`);
     const users = file && readUsersFile(file.toString('utf8'));
     if (users) return { users };
@@ -199,7 +200,7 @@ class Authorities {
 
 async function readCertificate(engine: Engine, topology: TopologySnapshot): Promise<string | undefined> {
   for (const node of topology.nodes) {
-    const content = await readFile(engine, node.container.id, `${DATA_DIR}/${CA_CERTIFICATE}`);
+    const content = await readFile(engine, containerOf(node).id, `${DATA_DIR}/${CA_CERTIFICATE}`);
     if (content) return content.toString('utf8');
   }
   // Without a spec, it is unknown whether the topology ever had a certificate.

@@ -9,6 +9,7 @@ import type { FirstSeen } from '../domain/findings/evaluate-rules';
 import type { Finding, Rule } from '../domain/findings/rule';
 import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
+import { containerOf } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
 import { roundMs } from './polling';
@@ -186,7 +187,7 @@ export class Diagnostics {
     const evidence = this.#cases.get(topology.id)?.evidence;
     const nodes = topology.nodes.map((n) => {
       const known = evidence?.get(n.id);
-      return known?.container === n.container.id ? { ...n, evidence: known.evidence } : n;
+      return known && known.container === n.container?.id ? { ...n, evidence: known.evidence } : n;
     });
     return { ...topology, nodes };
   }
@@ -248,20 +249,20 @@ export class Diagnostics {
       connectionTo: (id: string) => this.#source.connectionTo(id),
       targetTo: (id: string) => this.#source.targetTo(id),
       running: topology.nodes.flatMap(({ container }) =>
-        container.state === 'running' ? [container.id] : [],
+        container?.state === 'running' ? [container?.id] : [],
       ),
       holders: rows.map(({ facts: { id, name, publishedPort } }) => ({ id, name, port: publishedPort })),
       allNodes: store.topologies.flatMap(({ nodes }) => nodes),
       doubtfulSlots: doubtfulSlots(topology),
       certified: topology.origin === 'created' && topology.spec?.tls === true,
     };
-    const present = topology.nodes.filter((n) => n.container.state !== 'absent');
+    const present = topology.nodes.filter((n) => n.container !== undefined);
     for (let i = 0; i < present.length; i += AT_ONCE) {
       const some = present.slice(i, i + AT_ONCE).map(async (node) => {
         const before = at.evidence.get(node.id);
-        const same = before?.container === node.container.id ? before.evidence : undefined;
+        const same = before?.container === containerOf(node).id ? before.evidence : undefined;
         const evidence = await gatherEvidence(node, same, round);
-        at.evidence.set(node.id, { container: node.container.id, evidence });
+        at.evidence.set(node.id, { container: containerOf(node).id, evidence });
       });
       await Promise.all(some);
     }
@@ -280,7 +281,7 @@ function gatherIntervalMs(gatheredAt: number, since: FirstSeen): number {
 function evidenceFingerprint({ nodes }: TopologySnapshot): string {
   return nodes
     .map(({ container, answer }) => {
-      const place = `${container.id} ${container.state}`;
+      const place = `${container?.id} ${container?.state}`;
       if (answer.kind === 'sentinel')
         return `${place} ${answer.server.runId} ${answer.views.map((view) => view.masterName).join()} ${answer.tilt}`;
       if (answer.kind !== 'data') return `${place} ${answer.kind}`;

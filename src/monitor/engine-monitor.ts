@@ -8,6 +8,7 @@ import type { Log } from '../domain/log';
 import type { Secrets } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { isUp } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
 import type { Target } from '../redis/dial';
@@ -286,10 +287,11 @@ export class EngineMonitor {
    * If no node on a machine of a Swarm answers any more, its engine is asked at once, so that its loss is known after
    * three seconds. The event stream alone would take half a minute, because a busy engine may be silent for long.
    */
-  #onSilence({ container: { machine } }: NodeSnapshot): void {
+  #onSilence(node: NodeSnapshot): void {
+    const machine = node.container?.machine;
     if (machine === undefined) return;
     const asked = this.store.topologies.filter(({ id }) => this.isLookedAt(id)).flatMap(({ nodes }) => nodes);
-    const there = asked.filter(({ container }) => container.machine === machine && isAsked(container));
+    const there = asked.filter(({ container }) => container?.machine === machine && isAsked(container));
     if (there.some(({ answer }) => answer.kind !== 'unreachable')) return;
     this.#link.engine?.doubt(machine);
     this.#listing.soon();
@@ -300,8 +302,6 @@ export class EngineMonitor {
     this.#listing.hear(event);
   }
 }
-
-const isUp = (node: NodeSnapshot) => node.container.state === 'running' || node.container.state === 'paused';
 
 export interface EngineMonitorOptions {
   /** Returns the engine to use. Called again for each reconnect. */

@@ -142,9 +142,9 @@ export class EngineSessions {
     if (before.length === 0) return topologies;
     const ids = new Set(before.map(({ id }) => id));
     // Container ids are random, so a shared container means that it is the same engine.
-    const containers = new Set(before.flatMap(({ nodes }) => nodes.map(({ container }) => container.id)));
+    const containers = new Set(before.flatMap(({ nodes }) => nodes.map(({ container }) => container?.id)));
     return topologies.filter(
-      ({ id, nodes }) => !ids.has(id) && !nodes.some((n) => n.container.id && containers.has(n.container.id)),
+      ({ id, nodes }) => !ids.has(id) && !nodes.some((n) => n.container && containers.has(n.container.id)),
     );
   }
 

@@ -9,7 +9,7 @@ import { missesPeer } from '../domain/findings/sentinel-reach';
 import { fatalLine, lastFatalLine, linkErrorLine } from '../domain/logs/log-causes';
 import { type LogEntry, MAX_LOG_LINES, parseLog } from '../domain/logs/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { masterOf } from '../domain/topology';
+import { containerOf, masterOf } from '../domain/topology';
 
 export const hasNoLink = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
@@ -17,7 +17,7 @@ export const hasNoLink = ({ answer }: NodeSnapshot): boolean =>
 /** Whether something is wrong with a node that its log may explain. @param node with its other evidence */
 export function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolean {
   const { answer, container, evidence } = node;
-  if (container.state === 'paused' || container.machineIsAway) return false;
+  if (container?.state === 'paused' || container?.machineIsAway) return false;
   if (isRestarting(node) || hasNoLink(node)) return true;
   if (answer.kind === 'sentinel')
     return answer.tilt || missesPeer(node) || evidence?.file?.wasSaved === false;
@@ -32,8 +32,8 @@ export function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolea
 }
 
 /** The end of a container's output. @throws Failure */
-export const readOutput = async (engine: Engine, { container }: NodeSnapshot): Promise<LogEntry[]> =>
-  parseLog(await readLogTail(engine, container.id, MAX_LOG_LINES));
+export const readOutput = async (engine: Engine, node: NodeSnapshot): Promise<LogEntry[]> =>
+  parseLog(await readLogTail(engine, containerOf(node).id, MAX_LOG_LINES));
 
 /** The end of the file that a server logs to; empty if it logs to its output. @throws Failure */
 export async function readLogFile(
@@ -42,10 +42,10 @@ export async function readLogFile(
   workingDir: string,
 ): Promise<LogEntry[]> {
   const { logfile, dir = '' } = evidence?.settings ?? {};
-  if (!logfile || /^\/(dev|proc)\//.test(logfile)) return [];
+  if (!container || !logfile || /^\/(dev|proc)\//.test(logfile)) return [];
   const path = posix.resolve('/', workingDir, dir, logfile);
   // The engine hands out only whole files, and readFile refuses large ones.
-  if (container.state === 'running') {
+  if (container?.state === 'running') {
     const { stdout } = await exec(engine, container.id, ['tail', '-n', String(MAX_LOG_LINES), path]);
     return parseLog(stdout);
   }

@@ -4,7 +4,7 @@ import { LABEL } from '../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../docker/networks';
 import { type NodeVolume, readNodeVolume } from '../docker/node-volumes';
 import { listTopologyVolumes, type VolumeRow } from '../docker/volumes';
-import type { MissingParts, NodeSnapshot } from '../domain/snapshot';
+import type { MissingNode, MissingParts } from '../domain/snapshot';
 import { sharesNetwork } from '../domain/spec';
 
 /** What topologies have on an engine besides containers. */
@@ -60,7 +60,7 @@ function lacksNetwork(containers: readonly ContainerRow[], network: NetworkRow |
 }
 
 /** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
-export function missingNode(from: NodeVolume, place: number): NodeSnapshot {
+export function missingNode(from: NodeVolume, place: number): MissingNode {
   const { topology, node, container, volume, machine, isSentinel, labels } = from;
   return {
     id: `${topology}/${node}`,
@@ -69,18 +69,7 @@ export function missingNode(from: NodeVolume, place: number): NodeSnapshot {
     shard: labels?.shard,
     index: labels?.index ?? place,
     port: from.port ?? 0,
-    container: {
-      id: '',
-      name: container,
-      image: '',
-      state: 'absent',
-      status: '',
-      ip: undefined,
-      publishedPort: undefined,
-      networkName: undefined,
-      volumeName: volume,
-      machine,
-    },
+    remains: { containerName: container, volumeName: volume, machine },
     answer: { kind: 'pending' },
   };
 }

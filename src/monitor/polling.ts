@@ -2,6 +2,7 @@ import { deepEqual } from '../domain/deep-equal';
 import { withReplicaDelays } from '../domain/replica-lag';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { masterNameOf } from '../domain/spec';
+import { containerOf } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import { queryNode, type ServerKind } from '../redis/query-node';
 import { isAsked, ownViews } from './discovery/discovered-topologies';
@@ -105,9 +106,9 @@ export class Polling {
   /** Stores an answer, provided that the queried container is still the node's and can still be reached. */
   #take({ id: topologyId, origin }: TopologySnapshot, asked: NodeSnapshot, answer: Answer): void {
     const node = this.#options.store.get(topologyId)?.nodes.find((n) => n.id === asked.id);
-    if (this.#disposed || !node || node.container.id !== asked.container.id || !isAsked(node.container))
+    if (this.#disposed || !node || node.container?.id !== containerOf(asked).id || !isAsked(node.container))
       return;
-    if (answer.kind === 'data') this.#appendOnly.set(node.container.id, answer.server.appendOnlyFile);
+    if (answer.kind === 'data') this.#appendOnly.set(containerOf(node).id, answer.server.appendOnlyFile);
     const next = following(answer, node.answer);
     this.#options.store.setNodes(topologyId, [{ ...node, answer: ownViews(next, node.monitors) }]);
     if (origin === 'discovered') this.#options.onFoundAnswer?.(node, next);

@@ -19,7 +19,7 @@ export async function portsSearchMisses(
     return undefined;
   const peers = (answer.kind === 'data' && answer.cluster?.peers) || [];
   const dialed = peers.filter(({ hostname, slots }) => hostname === HOST_NAME && slots.length > 0);
-  if (dialed.length === 0) return undefined;
+  if (!container || dialed.length === 0) return undefined;
   const open = await listeningPorts(engine, container.id, false);
   if (!open.includes(port)) return undefined;
   return dialed.map((peer) => peer.port).filter((wanted) => !open.includes(wanted));

@@ -28,11 +28,13 @@ function tunnelLimit(engine: Engine, machine: string | undefined): LimitFunction
 
 /** The parts of a node needed to reach its server. */
 export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
-  readonly container: Pick<
-    ContainerFacts,
-    'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork'
-  >;
+  readonly container?: ContainerRoutes | undefined;
 }
+
+type ContainerRoutes = Pick<
+  ContainerFacts,
+  'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork'
+>;
 
 /**
  * The routes to a node's server: its address if the engine may be on this machine, its published port, and a tunnel
@@ -45,6 +47,8 @@ export function serverTarget(
   login: () => Promise<Login | undefined>,
   tls?: () => Promise<TlsIdentity | undefined>,
 ): Target {
+  // Nothing proves who listens at an address outside the engine, so it is not dialed.
+  if (!node.container) return { key: node.name, name: node.name, published: undefined, tunnel: undefined };
   const { id, networkId, publishedPort, publishedOn = '', machine } = node.container;
   const ip = addressInNetwork(node.container);
   // Published on another machine's loopback address. On this machine, that port may belong to something else.
@@ -69,7 +73,7 @@ export function serverTarget(
 }
 
 /** On the built-in engine, whose addresses are all on loopback, servers do not listen on that of a network's holder. */
-function addressInNetwork({ ip, sharedNetwork }: Reachable['container']): string | undefined {
+function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | undefined {
   if (!sharedNetwork) return ip;
   return isLoopback(sharedNetwork.ip) ? undefined : sharedNetwork.ip;
 }
@@ -92,7 +96,10 @@ async function askOwnClient(
 const EVERY_ADDRESS = ['', '0.0.0.0', '::'];
 
 /** One key per server, so that a sentinel in several topologies has a single connection. */
-export const connectionKey = ({ container, port }: Pick<NodeSnapshot, 'container' | 'port'>): string =>
-  `${container.id}:${port}`;
+export const connectionKey = ({
+  container,
+  host,
+  port,
+}: Pick<NodeSnapshot, 'container' | 'host' | 'port'>): string => `${container?.id ?? host}:${port}`;
 
 const isLoopback = (address = '') => address.startsWith('127.') || address === '::1';

@@ -196,9 +196,9 @@ export class Timelines {
       // A replacement container has the same name as the original. A container that merely uses an image made from a
       // node has only its labels.
       const succeeds = ({ container }: NodeSnapshot) =>
-        containerName === (nameBefore(container.name, container.id) ?? container.name);
+        container && containerName === (nameBefore(container.name, container.id) ?? container.name);
       const isIt = (n: NodeSnapshot) =>
-        n.container.id === containerId || (topology.id === id && n.name === name && succeeds(n));
+        n.container?.id === containerId || (topology.id === id && n.name === name && succeeds(n));
       return topology.nodes.filter(isIt).map((node) => ({ topology, node }));
     });
   }
@@ -330,7 +330,7 @@ class SentinelSubscriptions {
     for (const topology of this.#source.store.topologies) {
       if (topology.shape !== 'sentinel' || !this.#source.isLookedAt(topology.id)) continue;
       for (const { id, intended, container } of topology.nodes) {
-        if (intended !== 'sentinel' || container.state !== 'running') continue;
+        if (intended !== 'sentinel' || container?.state !== 'running') continue;
         const target = this.#source.targetTo(id);
         if (target) wanted.set(id, target);
       }

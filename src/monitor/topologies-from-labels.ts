@@ -184,7 +184,7 @@ function nodeOf(
 ): NodeSnapshot {
   const place = placeOf(topology, row);
   const before = previous?.nodes.find((n) => n.id === place.id);
-  const isSame = before?.container.id === row.facts.id && before.container.state === 'running';
+  const isSame = before?.container?.id === row.facts.id && before.container.state === 'running';
   const answer =
     unaskedAnswer(row.facts, before?.answer, now) ?? (isSame ? before.answer : { kind: 'pending' });
   return { ...place, container: row.facts, answer };

@@ -80,7 +80,7 @@ function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void
   const silent = topology.nodes.find((node) => node.answer.kind !== 'data');
   if (silent) throw new Failure(text('{0} is not responding; every node must be informed', silent.name));
   if (location !== 'host') return;
-  const elsewhere = topology.nodes.find((node) => node.container.publishedPort !== node.port);
+  const elsewhere = topology.nodes.find((node) => node.container?.publishedPort !== node.port);
   if (elsewhere) {
     throw new Failure(
       text(

@@ -2,6 +2,7 @@ import { redisConf } from '../domain/create/server-config';
 import { differingSettings, isOwnSetting, type ServerSettings } from '../domain/server-settings';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { Spec } from '../domain/spec';
+import { containerOf } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { serverStartOf, serverVersionOf } from './create/inspect-image';
 import { asBytes } from './restart/node-config';
@@ -22,7 +23,7 @@ export async function describedSettings(
   signal: AbortSignal,
 ): Promise<ServerSettings> {
   const engine = await monitor.connect();
-  const image = await runningImage(engine, node.container.id, signal);
+  const image = await runningImage(engine, containerOf(node).id, signal);
   const secrets = await monitor.credentials.secretsOf(topology.id);
   const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const conf =

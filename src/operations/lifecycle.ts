@@ -14,6 +14,7 @@ import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { sharesNetwork } from '../domain/spec';
 import { joinTexts, type Text, text } from '../domain/text';
+import { containerOf, hasContainer, isUp } from '../domain/topology';
 import { userAction } from '../domain/user-actions';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import {
@@ -57,12 +58,12 @@ async function each(
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
   const nodes = nodesOf(monitor, nodeIds);
-  const byContainer = new Map(nodes.map((node) => [node.container.id, node]));
+  const byContainer = new Map(nodes.map((node) => [containerOf(node).id, node]));
   try {
     await forEachLimit([...byContainer], AT_A_TIME, async ([containerId, node]) => {
-      const several = nodes.some((other) => other !== node && other.container.id === containerId);
+      const several = nodes.some((other) => other !== node && other.container?.id === containerId);
       await operation.proveLock?.();
-      operation.step(step(several ? node.container.name : node.name));
+      operation.step(step(several ? containerOf(node).name : node.name));
       await act(engine, containerId, operation.signal);
     });
   } finally {
@@ -119,8 +120,6 @@ export function toRebuild({ store }: EngineMonitor, nodeIds: readonly string[]):
   });
 }
 
-const isUp = ({ container: { state } }: NodeSnapshot): boolean => state === 'running' || state === 'paused';
-
 const strandedIn = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
   missing?.network || missing?.holder ? nodes.filter(isUp) : [];
 
@@ -174,7 +173,9 @@ async function notRunning(
   const engine = await monitor.connect();
   const look = async () => {
     await monitor.relist();
-    const running = nodesOf(monitor, nodeIds).filter(({ container }) => container.state === 'running');
+    const running = nodesOf(monitor, nodeIds)
+      .filter(hasContainer)
+      .filter(({ container }) => container?.state === 'running');
     for (const { name, container } of running) {
       const { State } = await inspectContainer(engine, container.id, signal);
       if (!State.Running) return new NotYet(`${name} has exited, but is listed as running`);
@@ -193,7 +194,7 @@ const stopInRole =
   (monitor: EngineMonitor, nodeIds: readonly string[], operation: OperationContext): Act =>
   async (engine, containerId, signal) => {
     for (const { id, container } of nodesOf(monitor, nodeIds))
-      if (container.id === containerId) await saveRoleBeforeStop(monitor, id);
+      if (container?.id === containerId) await saveRoleBeforeStop(monitor, id);
     // Again, because a silent server can delay the save by seconds.
     await operation.proveLock?.();
     throwIfCancelled(signal);
@@ -230,7 +231,7 @@ export async function deletedByStopping(
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
   const engine = await monitor.connect();
-  const ids = [...new Set(nodes.map(({ container }) => container.id))];
+  const ids = [...new Set(nodes.flatMap(({ container }) => container?.id ?? []))];
   const containers = await Promise.all(ids.map((id) => inspectContainer(engine, id)));
   const names = containers.flatMap(({ Name, HostConfig }) =>
     HostConfig.AutoRemove ? [Name.replace(/^\//, '')] : [],
@@ -261,7 +262,7 @@ export async function restartNodes(
   { mayLoseData = [] }: RestartOptions = {},
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
-  for (const { container } of nodesOf(monitor, nodeIds))
+  for (const { container } of nodesOf(monitor, nodeIds).filter(hasContainer))
     assertOutlivesStop(await inspectContainer(engine, container.id, operation.signal));
   for (const { id, name } of sharingTopologies(monitor, nodeIds))
     await demandHolder(engine, { topology: id, name }, operation.signal);

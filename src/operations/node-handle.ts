@@ -11,7 +11,7 @@ import type {
   TopologySnapshot,
 } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
-import { observedRole } from '../domain/topology';
+import { containerOf, hostOf, observedRole } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { NodeConnection } from '../redis/connection';
 import { NoRoute } from '../redis/dial';
@@ -20,6 +20,7 @@ import { NoReply, type Reply, ServerError } from '../redis/reply';
 /** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
 export interface NodeHandle {
   readonly name: string;
+  /** Empty for a server outside the engine, whose connection has no route either. */
   readonly containerId: string;
   readonly role: IntendedRole;
   readonly shard: number | undefined;
@@ -83,15 +84,15 @@ export function nodeHandles(monitor: EngineMonitor, topology: TopologySnapshot):
   return Promise.all(
     topology.nodes.map(async (n) => ({
       name: n.name,
-      containerId: n.container.id,
+      containerId: n.container?.id ?? '',
       role: n.intended,
       shard: n.shard,
-      machine: n.container.machine,
-      address: n.container.ip ?? '',
+      machine: n.container?.machine,
+      address: hostOf(n) ?? '',
       port: n.port,
       ...(n.addresses ? { alsoAt: n.addresses } : {}),
       connection: await monitor.connectionTo(n.id),
-      postMortem: async () => exitReport(await monitor.connect(), n.container.id),
+      postMortem: async () => n.container && exitReport(await monitor.connect(), n.container.id),
     })),
   );
 }
@@ -176,10 +177,10 @@ export interface RemovedNode {
 export const leaverOf = (node: NodeSnapshot | JoiningNode): RemovedNode => ({
   name: node.name,
   role: node.intended,
-  ip: node.container.ip,
+  ip: hostOf(node),
   port: node.port,
-  containerId: node.container.id,
-  volume: node.container.volumeName,
+  containerId: containerOf(node).id,
+  volume: node.container?.volumeName,
 });
 
 /** Handles for the nodes that respond and are not being removed, with the roles they reported. */
@@ -189,9 +190,9 @@ export async function remainingNodes(
   removed: readonly RemovedNode[] = [],
 ): Promise<NodeHandle[]> {
   const gone = new Set(removed.map((l) => l.containerId));
-  const nodes = topology.nodes.filter((n) => observedRole(n) !== undefined && !gone.has(n.container.id));
+  const nodes = topology.nodes.filter((n) => observedRole(n) !== undefined && !gone.has(containerOf(n).id));
   const members = await nodeHandles(monitor, { ...topology, nodes });
-  const roles = new Map(nodes.map((n) => [n.container.id, observedRole(n)]));
+  const roles = new Map(nodes.map((n) => [containerOf(n).id, observedRole(n)]));
   return members.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
 }
 

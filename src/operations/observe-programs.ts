@@ -254,10 +254,10 @@ export class ProgramObserver {
     this.#timer = setTimeout(() => void this.#round(), EVERY_MS);
     const now = performance.now();
     const nodes = this.#monitor.store.get(this.#topologyId)?.nodes ?? [];
-    for (const { name, container } of nodes) if (container.state !== 'running') this.#log.away(name);
+    for (const { name, container } of nodes) if (container?.state !== 'running') this.#log.away(name);
     const due = nodes.filter(
       ({ id, intended, container }) =>
-        intended !== 'sentinel' && container.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
+        intended !== 'sentinel' && container?.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
     );
     await Promise.all(due.map((node) => this.#look(node)));
   }

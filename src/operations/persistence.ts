@@ -26,7 +26,7 @@ export async function persistenceOf(
   { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
 ): Promise<Persistence> {
   const created = topology.spec?.persistence;
-  if (node.container.state === 'absent') return created ?? 'none';
+  if (!node.container) return created ?? 'none';
   const { persistence } = await readStartup(await monitor.connect(), node.container.id);
   const atStart = persistence ?? created;
   const now = node.container.state === 'running' ? await writtenNow(monitor, node) : undefined;
@@ -39,7 +39,7 @@ function writtenLast(
   { container }: NodeSnapshot,
   atStart: Persistence | undefined,
 ): Written | undefined {
-  const appendOnlyFile = monitor.hadAppendOnlyFile(container.id);
+  const appendOnlyFile = container && monitor.hadAppendOnlyFile(container.id);
   return appendOnlyFile === undefined ? undefined : { appendOnlyFile, snapshots: atStart === 'rdb' };
 }
 

@@ -57,7 +57,7 @@ export async function removeTopology(
     await monitor.relistAfterwards();
     const { name = '', nodes = [] } = monitor.store.get(topologyId) ?? {};
     const machines = machinesOf(nodes);
-    const isReached = nodes.some(({ container }) => !container.machineIsAway);
+    const isReached = nodes.some(({ container }) => !container?.machineIsAway);
     if (machines.length === 0 || isReached || engineTrouble(error) === undefined) throw error;
     throw new PartlyRemoved(name, machines, error);
   }
@@ -65,7 +65,7 @@ export async function removeTopology(
   const left = monitor.store.get(topologyId);
   if (left && left.nodes.length > 0) {
     throw new Failure(text('{0} was not removed completely', left.name), {
-      why: `still listed: ${left.nodes.map(({ container }) => container.name).join(', ')}`,
+      why: `still listed: ${left.nodes.map(({ container }) => container?.name).join(', ')}`,
       remedies: ['retry'],
     });
   }

@@ -23,7 +23,7 @@ export async function discardSyncSnapshots(
   const engine = await monitor.connect();
   const discard = async (nodeId: string): Promise<void> => {
     const { node, topology } = monitor.store.findNode(nodeId) ?? {};
-    if (topology?.origin !== 'created' || node?.container.state !== 'exited' || node.intended === 'sentinel')
+    if (topology?.origin !== 'created' || node?.container?.state !== 'exited' || node.intended === 'sentinel')
       return;
     const { id } = node.container;
     const { persistence, snapshotFile } = await readStartup(engine, id);

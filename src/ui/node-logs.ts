@@ -4,6 +4,7 @@ import { errorMessage, Failure } from '../domain/failure';
 import type { Log } from '../domain/log';
 import { maskSecrets } from '../domain/mask';
 import { text } from '../domain/text';
+import { containerOf } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { t } from './localize';
 
@@ -40,7 +41,7 @@ export class NodeLogs implements Disposable {
     const followed: Followed = { channel, stop: undefined, failed: false };
     this.#followed.set(nodeId, followed);
     channel.show(true);
-    void this.#follow(found.node.container.id, followed, 1000);
+    void this.#follow(containerOf(found.node).id, followed, 1000);
   }
 
   dispose(): void {
@@ -56,7 +57,7 @@ export class NodeLogs implements Disposable {
     for (const [nodeId, followed] of this.#followed) {
       const node = this.monitor.store.findNode(nodeId)?.node;
       // Start over a few lines back: repeating some is better than losing those written before we noticed the start.
-      if (node?.container.state === 'running' && !followed.stop) {
+      if (node?.container?.state === 'running' && !followed.stop) {
         void this.#follow(node.container.id, followed, 20);
       }
     }

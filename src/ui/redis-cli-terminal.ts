@@ -5,6 +5,7 @@ import type { Engine } from '../docker/engine';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import { containerOf } from '../domain/topology';
 import { t } from './localize';
 
 /**
@@ -36,7 +37,7 @@ export class NodeTerminal implements Pseudoterminal {
 
   open(size: TerminalDimensions | undefined): void {
     this.#session.open(size).catch((error: unknown) => {
-      const { name } = this.node.container;
+      const { name } = containerOf(this.node);
       this.log.error(`terminal in ${name}: ${errorMessage(error)}`);
       this.#writes.fire(`${t('redis-cli could not be opened in {0}: {1}', name, errorMessage(error))}\r\n`);
     });

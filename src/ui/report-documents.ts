@@ -23,7 +23,7 @@ export class InspectDocuments implements vscode.TextDocumentContentProvider, vsc
 
   /** Opens a node's details, read now. @throws Failure if the node does not exist */
   async show(nodeId: string): Promise<void> {
-    const name = this.#monitorOf(nodeId)?.store.findNode(nodeId)?.node.container.name;
+    const name = this.#monitorOf(nodeId)?.store.findNode(nodeId)?.node.container?.name;
     if (name === undefined) throw new Failure(text('This node no longer exists.'));
     const uri = vscode.Uri.from({
       scheme: SCHEME,

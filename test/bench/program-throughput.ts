@@ -43,7 +43,7 @@ export async function run(say: Say): Promise<BenchResult> {
   const spec = await choosePorts(await monitor.connect(), wish);
   const { id } = await createTopology(monitor, spec, {}, work);
   const master = monitor.store.get(id)?.nodes[0];
-  const address = ['-h', master?.container.ip ?? '127.0.0.1', '-p', `${spec.firstPort}`];
+  const address = ['-h', master?.container?.ip ?? '127.0.0.1', '-p', `${spec.firstPort}`];
   const writes = ['-t', 'set', '-d', '100', '-r', '10000', '-c', '50', '-P', '16', '-n', '2000000000', '-q'];
   const load = spawn('redis-benchmark', [...address, ...writes], { stdio: 'ignore' });
   const counted = async () => {

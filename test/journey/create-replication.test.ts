@@ -40,8 +40,8 @@ journey(
     for (const node of (await ground.look(name)).nodes) {
       await dashboard.row(node.name, node.intended === 'master' ? 'master' : 'in sync').click();
       const details = dashboard.frame.locator('.rail').filter({ hasText: node.name });
-      await details.filter({ hasText: `127.0.0.1:${node.container.publishedPort}` }).waitFor();
-      await details.filter({ hasText: `${node.container.ip}:${node.port}` }).waitFor();
+      await details.filter({ hasText: `127.0.0.1:${node.container?.publishedPort}` }).waitFor();
+      await details.filter({ hasText: `${node.container?.ip}:${node.port}` }).waitFor();
     }
     await picture('6-dashboard');
   },

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { containerOf } from '../../src/domain/topology';
 import { journey } from './journey';
 import { clipboard, readableTerminal, renderedDocument, seeOutput, seeTerminal } from './text';
 import { rowOf, seeRow } from './tree';
@@ -18,8 +19,8 @@ journey(
     const row = rowOf(workbench, replica.name);
 
     await workbench.chooseFromMenu(row, 'Inspect Node');
-    await workbench.tab(`${replica.container.name}.md`).waitFor();
-    const details = await renderedDocument(workbench, replica.container.name);
+    await workbench.tab(`${containerOf(replica).name}.md`).waitFor();
+    const details = await renderedDocument(workbench, containerOf(replica).name);
     const told = await details.textContent();
     await picture('1-inspect');
     const sections = [
@@ -34,9 +35,9 @@ journey(
     const headings = (await details.locator('h2').allInnerTexts()).join();
     for (const section of sections) expect(headings).toContain(section);
     for (const fact of [
-      replica.container.ip ?? '',
+      replica.container?.ip ?? '',
       `127.0.0.1:${replica.port}`,
-      replica.container.id.slice(0, 12),
+      containerOf(replica).id.slice(0, 12),
     ])
       expect(told).toContain(fact);
     expect(told).not.toContain(password);

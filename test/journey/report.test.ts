@@ -28,7 +28,7 @@ journey(
 
     await rowOf(workbench, name).hover();
     await rowOf(workbench, name).getByRole('button', { name: 'How This Was Built' }).click();
-    const built = await renderedDocument(workbench, `REPLICAOF ${master.container.ip} ${master.port}`);
+    const built = await renderedDocument(workbench, `REPLICAOF ${master.container?.ip} ${master.port}`);
     await picture('1-built');
     await built.getByRole('row', { name: /tls-replication yes.*use TLS/ }).scrollIntoViewIfNeeded();
     await picture('2-configuration');

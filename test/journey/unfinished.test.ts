@@ -53,7 +53,7 @@ async function leaveOpen(
     await ground.run(from, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', String(theirs));
     const [key] = (await ground.run(from, 'CLUSTER', 'GETKEYSINSLOT', slot, '1')) as string[];
     if (key === undefined) throw new Error(`no key in slot ${slot}`);
-    await ground.run(from, 'MIGRATE', to.container.ip ?? '', String(to.port), key, '0', '5000');
+    await ground.run(from, 'MIGRATE', to.container?.ip ?? '', String(to.port), key, '0', '5000');
   }
 }
 

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { Unavailable } from './unavailable';
 
 interface Server {
-  readonly container: { readonly ip: string | undefined };
+  readonly container?: { readonly ip: string | undefined };
   readonly port: number;
 }
 
@@ -12,7 +12,7 @@ interface Server {
  * @throws Unavailable if this machine reaches none of them, as with Docker Desktop or a rootless engine
  */
 export async function requireContainerAddresses(servers: readonly Server[]): Promise<void> {
-  const sockets = servers.flatMap(({ container: { ip }, port }) => (ip ? connect(port, ip) : []));
+  const sockets = servers.flatMap(({ container: { ip } = {}, port }) => (ip ? connect(port, ip) : []));
   if (sockets.length === 0) throw new Error('none of the servers has an address');
   const signal = AbortSignal.timeout(10_000);
   const attempts = await Promise.allSettled(sockets.map((socket) => once(socket, 'connect', { signal })));

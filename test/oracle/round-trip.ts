@@ -22,7 +22,7 @@ const MIGRATE_MS = 5000;
 export const dataPorts = ({ nodes }: TopologySnapshot): number[] =>
   nodes
     .filter(({ intended }) => intended !== 'sentinel')
-    .map(({ container, port }) => container.publishedPort ?? port);
+    .map(({ container, port }) => container?.publishedPort ?? port);
 
 /**
  * Takes a generated data set through backup, adding nodes, resharding, failover, restore and removing nodes, and compares

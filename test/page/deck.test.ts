@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { JoiningNode } from '../../src/domain/snapshot';
 import { text } from '../../src/domain/text';
+import { containerOf } from '../../src/domain/topology';
 import { pages } from './open-page';
 import { bar, button, calls, deck, deckWords, pulse, rail, shape } from './parts';
 import { cluster, clusterFailover, clusterWithHole, movingSlots } from './snapshots/cluster';
@@ -139,7 +140,15 @@ test('an addition that nobody finished can be finished and removed, also while t
   const snapshot = replication();
   const joining = snapshot.nodes
     .slice(2)
-    .map((node): JoiningNode => ({ ...node, addition: 'a', planned: 1, state: 'abandoned' }));
+    .map(
+      (node): JoiningNode => ({
+        ...node,
+        container: containerOf(node),
+        addition: 'a',
+        planned: 1,
+        state: 'abandoned',
+      }),
+    );
   const nodes = snapshot.nodes.slice(0, 2);
   await o.show({ ...snapshot, nodes, joining: joining.map((node) => ({ ...node, state: 'joining' })) });
   expect((await deckWords(o)).says).toBe('Being added: cache-6381');

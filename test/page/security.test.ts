@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { text } from '../../src/domain/text';
+import { containerOf } from '../../src/domain/topology';
 import type { PageSnapshot } from '../../src/protocol';
 import { el } from '../../webview-ui/elements';
 import { pageHtml } from '../../webview-ui/shell';
@@ -19,7 +20,7 @@ function poisoned(snapshot: PageSnapshot): PageSnapshot {
   const node = (n: NodeSnapshot): NodeSnapshot => ({
     ...n,
     name: `${n.name}${EVIL}`,
-    container: { ...n.container, name: EVIL, image: EVIL, status: EVIL, ip: EVIL, networkName: EVIL },
+    container: { ...containerOf(n), name: EVIL, image: EVIL, status: EVIL, ip: EVIL, networkName: EVIL },
     answer:
       n.answer.kind === 'sentinel'
         ? {

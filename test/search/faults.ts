@@ -5,7 +5,7 @@ import { attachedNetworks, disconnectNetworks, reconnectNetworks } from '../../s
 import { possibleFaults } from '../../src/domain/drill/plan-drill';
 import { shardFor } from '../../src/domain/failover/plan-failover';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
-import { observedRole } from '../../src/domain/topology';
+import { containerOf, observedRole } from '../../src/domain/topology';
 import { pickOne } from '../lab/random';
 import type { PlannedFault } from './plan-round';
 import { lacking } from './recover';
@@ -33,7 +33,7 @@ export function chooseFault(
       topology.spec?.persistence === 'aof' ? lacking(topology) : 'they keep nothing on disk at once';
     return why ?? { kind, victims: topology.nodes };
   }
-  const running = topology.nodes.filter(({ container }) => container.state === 'running');
+  const running = topology.nodes.filter(({ container }) => container?.state === 'running');
   const victim = pickOne(
     running.filter((node) => observedRole(node) === befalls),
     pick,
@@ -61,7 +61,7 @@ function othersHaveIt(topology: TopologySnapshot, node: NodeSnapshot, taken: Rea
 /** Carries a fault out, and ends it after its time where it ends by itself. */
 export async function inflict(engine: Engine, { kind, victims }: ChosenFault, forMs: number): Promise<void> {
   await Promise.all(
-    victims.map(async ({ container: { id } }) => {
+    victims.map(containerOf).map(async ({ id }) => {
       switch (kind) {
         case 'kill':
         case 'powerCut':

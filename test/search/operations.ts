@@ -126,7 +126,7 @@ export const OPERATIONS: Readonly<
   },
 
   async start(window, topology) {
-    const stopped = topology.nodes.filter(({ container }) => container.state === 'exited');
+    const stopped = topology.nodes.filter(({ container }) => container?.state === 'exited');
     if (stopped.length === 0) return 'all run';
     window.chose(namesOf(stopped));
     return act(window, 'start', topology, stopped);

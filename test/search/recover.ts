@@ -28,7 +28,7 @@ export function lacking(topology: TopologySnapshot): string | undefined {
   const { shards } = topologyStructure(topology);
   const data = topology.nodes.filter((node) => node.intended !== 'sentinel');
   const silent = data.find((node) => node.answer.kind !== 'data');
-  if (silent) return `${silent.name} is ${silent.container.state} and does not answer`;
+  if (silent) return `${silent.name} is ${silent.container?.state} and does not answer`;
   const cut = data.find(
     ({ answer }) =>
       answer.kind === 'data' &&
@@ -81,7 +81,7 @@ export async function recover(
   }
   const engine = await app.monitor.connect();
   const { nodes = [] } = app.monitor.store.get(topologyId) ?? {};
-  const exits = await Promise.all(nodes.map(({ container }) => exitReport(engine, container.id)));
+  const exits = await Promise.all(nodes.map(({ container }) => exitReport(engine, container?.id ?? '')));
   return wrong && [wrong, ...exits.filter(Boolean)].join('\n');
 }
 
@@ -97,7 +97,7 @@ async function putRight(
     topology.nodes.some(({ id }) => id === node),
   );
   if (drill && (await undoInterruptedDrill(app, drill, work()))) return 'undid an interrupted drill';
-  const stopped = topology.nodes.filter(({ container }) => container.state === 'exited');
+  const stopped = topology.nodes.filter(({ container }) => container?.state === 'exited');
   if (stopped.length > 0) {
     const chosen = stopped.map((node) => ({ node, topology }));
     await actOnNodes(app, 'start', chosen, work());

@@ -374,7 +374,7 @@ class Round implements RoundResult {
     const containers = await engine.docker.listContainers({ all: true, filters: { label: [LABEL.held] } });
     const held = containers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name?.startsWith(name)));
     const known = new Set(
-      nodes.flatMap(({ container }) => [`container ${container.name}`, `volume ${container.volumeName}`]),
+      nodes.flatMap(({ container }) => [`container ${container?.name}`, `volume ${container?.volumeName}`]),
     );
     const others = (await this.#bed.leftovers(this.#id)).filter(
       (one) =>

@@ -123,7 +123,7 @@ function besideName(node: NodeSnapshot, { snapshot, healthOf }: Scene): string {
 
 /** A node's figures and, in a Swarm, its machine. */
 function lines(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[] {
-  const { machine, machineIsAway } = node.container;
+  const { machine, machineIsAway } = node.container ?? {};
   const about = figures(node, scene);
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return about;
@@ -141,7 +141,7 @@ function figures(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[
       : undefined;
   if (answer.kind === 'sentinel') return [trouble ?? [t('quorum reachable')]];
   // The word beside the name says it all.
-  if (container.state === 'paused' || container.state === 'created') return [];
+  if (container?.state === 'paused' || container?.state === 'created') return [];
   if (answer.kind !== 'data') return [away(node, localize(sentence))];
   const { replication, server, cluster } = answer;
   const offset = el('span', {}, t('offset {0}', number(replication.offset)));

@@ -142,7 +142,7 @@ const terminalButton = ({ act }: Scene, { id, name, container }: StepAction['nod
     icon: 'terminal',
     kind: 'small',
     title: actionLabel('openCli'),
-    disabled: container.state !== 'running',
+    disabled: container?.state !== 'running',
   });
 
 /** All that is needed to solve a step without help: a terminal on each node, and the address that the others use. */

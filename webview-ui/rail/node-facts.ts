@@ -39,17 +39,17 @@ function addresses(node: NodeSnapshot, { snapshot }: Scene): Fact[] {
   const { container, port } = node;
   const published = publishedAt(snapshot.engine, container);
   // Engines report published ports only while the container is running.
-  const unpublished = container.state === 'running' ? t('not published') : undefined;
-  const inHost = container.networkName === 'host' ? t('port {0} on its host', port) : undefined;
+  const unpublished = container?.state === 'running' ? t('not published') : undefined;
+  const inHost = container?.networkName === 'host' ? t('port {0} on its host', port) : undefined;
   return [
-    ...(container.machine === undefined ? [] : [{ what: t('Machine'), value: container.machine }]),
+    ...(container?.machine === undefined ? [] : [{ what: t('Machine'), value: container?.machine }]),
     {
       what: t('Address'),
       value:
         addressOf(node) ??
         inHost ??
-        (container.cutOffFrom === undefined ? t('none while it is stopped') : t('none while it is cut off')),
-      detail: published ? publishedWords(published, snapshot.engine, container.machine) : unpublished,
+        (container?.cutOffFrom === undefined ? t('none while it is stopped') : t('none while it is cut off')),
+      detail: published ? publishedWords(published, snapshot.engine, container?.machine) : unpublished,
     },
   ];
 }
@@ -62,7 +62,7 @@ function publishedWords({ address, onlyOn }: Published, engine: string, machine:
 }
 
 function container({ container }: NodeSnapshot): Fact[] {
-  if (container.state === 'absent') return [];
+  if (!container) return [];
   return [
     { what: t('Container'), value: container.name, detail: shortId(container.id), seldom: true },
     { what: t('Docker status'), value: timeless(container.status), seldom: true },

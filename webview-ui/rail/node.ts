@@ -89,7 +89,7 @@ function actions(node: NodeSnapshot, { act, runningAction, snapshot }: Scene): V
     can.has('reachable') && 'openCli',
     can.has('logs') && 'showLogs',
     can.has('reachable') && 'copyAddress',
-    node.container.state !== 'absent' && 'inspect',
+    node.container !== undefined && 'inspect',
   ];
   const changes: readonly (NodeAction | false)[] = [
     can.has('startable') && 'start',

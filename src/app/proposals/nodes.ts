@@ -16,7 +16,8 @@ export interface NodesChanged {
   readonly remarks: readonly Text[];
 }
 
-const isUp = ({ container }: NodeSnapshot): boolean => !['exited', 'created'].includes(container.state);
+const isUp = ({ container }: NodeSnapshot): boolean =>
+  container !== undefined && !['exited', 'created'].includes(container.state);
 
 /** Whether an action would change a node. */
 const CHANGES: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>> = {
@@ -25,8 +26,8 @@ const CHANGES: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>>
   stop: isUp,
   kill: isUp,
   restart: () => true,
-  pause: ({ container }) => container.state !== 'paused',
-  unpause: ({ container }) => container.state === 'paused',
+  pause: ({ container }) => container?.state !== 'paused',
+  unpause: ({ container }) => container?.state === 'paused',
 };
 
 /** Includes nodes that have to be rebuilt, which stops all others if their network is gone. */
@@ -38,7 +39,7 @@ function nodesToStart(topology: TopologySnapshot, wanted: readonly string[]): No
   if (wanted.length > 0 && others.length === 0) return removed;
   const present = selectContainerNodes(topology, others)
     .filter(CHANGES.start)
-    .filter(({ container }) => wanted.length > 0 || container.state !== 'paused');
+    .filter(({ container }) => wanted.length > 0 || container?.state !== 'paused');
   return [...present, ...removed];
 }
 

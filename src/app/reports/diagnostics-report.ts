@@ -3,6 +3,7 @@ import type { Finding, FindingSeverity } from '../../domain/findings/rule';
 import { repairText } from '../../domain/repair/repair';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { render, type Text, type Translate, text } from '../../domain/text';
+import { hostOf } from '../../domain/topology';
 import { diagnosedHealth } from '../../domain/topology-health';
 import { type Document, markdownText, note, rows, type Section, type SectionPart } from './document';
 
@@ -69,8 +70,8 @@ const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
     text('Image'),
   ],
   rows: snapshot.nodes.map((node) => {
-    const { ip = '–', publishedPort = '–', status, image } = node.container;
-    const facts = [server(node), `${ip}:${node.port}`, publishedPort, status, image];
+    const { publishedPort = '–', status = '–', image = '–' } = node.container ?? {};
+    const facts = [server(node), `${hostOf(node) ?? '–'}:${node.port}`, publishedPort, status, image];
     return [verbatim(node.name), describeNode(node, snapshot), ...facts.map(verbatim)];
   }),
 });

@@ -11,7 +11,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { fieldsOf, sentinelView } from '../../domain/parse/sentinel';
 import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { nodeAt } from '../../domain/topology';
+import { containerOf, nodeAt } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
@@ -36,7 +36,7 @@ export function nodeDocument(
 ): Document {
   const nameOf: NameOf = (ip, port) => nodeAt(topology, ip, port)?.name;
   return {
-    heading: node.container.name,
+    heading: containerOf(node).name,
     lead: [
       text('{0} · {1}', topology.name, describeNode(node, topology)),
       ...tlsLead(node, topology),
@@ -118,14 +118,14 @@ export interface NodeFindings {
 export async function readNode(monitor: EngineMonitor, node: NodeSnapshot): Promise<NodeFindings> {
   const engine = await monitor.connect();
   const [container, server] = await Promise.all([
-    found(inspectContainer(engine, node.container.id)),
+    found(inspectContainer(engine, containerOf(node).id)),
     askNode(monitor, node),
   ]);
   return { at: monitor.now(), container, server, file: await configFile(monitor, engine, node, server) };
 }
 
 function askNode(monitor: EngineMonitor, node: NodeSnapshot): Promise<ReadResult<ServerFound>> {
-  const { state, status } = node.container;
+  const { state, status } = containerOf(node);
   // A paused server would not answer before the timeout, and a stopped one has no address.
   if (state !== 'running') {
     return Promise.resolve({
@@ -150,7 +150,7 @@ async function configFile(
   const path = server.kind === 'known' ? (server.value.info.get('config_file') ?? '') : usual;
   if (path === '') return undefined;
   try {
-    const content = await readFile(engine, node.container.id, path);
+    const content = await readFile(engine, containerOf(node).id, path);
     return { path, content: content?.toString('utf8') };
   } catch (error) {
     monitor.log.debug(`${node.name}: ${path} could not be read: ${errorMessage(error)}`);

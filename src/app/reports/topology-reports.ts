@@ -39,7 +39,7 @@ export type SentinelLog = { readonly node: string } & (
 
 /** How This Was Built: the nodes, the commands that connect them, and their configuration. */
 export function setupDocument({ at, topology, nodes, wiring }: Setup): Document {
-  const images = [...new Set(topology.nodes.map(({ container }) => container.image).filter(Boolean))];
+  const images = [...new Set(topology.nodes.map(({ container }) => container?.image).filter(Boolean))];
   return {
     heading: topology.name,
     lead: [text('{0} · {1}', describeShape(topology), [...images, stamp(at)].join(' · '))],
@@ -73,8 +73,8 @@ export function reportDocument(
 
 function nodesSection(topology: TopologySnapshot): Section {
   const rows = topology.nodes.map((node) => {
-    const { name, id, state, machine } = node.container;
-    const container = state === 'absent' ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
+    const { name = '', id, machine } = node.container ?? {};
+    const container = id === undefined ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
     const published = publishedAt(topology.engine, node.container)?.address ?? text('not published');
     return [node.name, describeNode(node, topology), addressOf(node) ?? '', published, ...container];
   });

@@ -34,8 +34,8 @@ function redisCli(
 ): Promise<number> {
   const { app, out, operation, options } = invocation;
   const { stdin, stdout, stderr } = process;
-  if (node.container.state !== 'running')
-    throw new Failure(text('{0} is not running', node.name), { why: node.container.state });
+  if (node.container?.state !== 'running')
+    throw new Failure(text('{0} is not running', node.name), { why: node.container?.state });
   const args = options.json ? ['--json', ...given] : given;
   out.clear();
   if (stdin.isTTY && stdout.isTTY) return onTerminal(invocation, topology, node, args);

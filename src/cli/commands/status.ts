@@ -63,7 +63,7 @@ async function status(
   const rows = topology.nodes.map((node) => [
     node.name,
     say(describeNode(node, topology)),
-    `${node.container.publishedPort ?? '–'}`,
+    `${node.container?.publishedPort ?? '–'}`,
   ]);
   const isLocked = topology.nodes.some((node) => discoveredCapabilities(node, topology).includes('locked'));
   // The next command finds locked servers under the name that they had before the login.

@@ -10,7 +10,7 @@ const membersOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
   master ? [master, ...replicas] : replicas;
 
 const wasLeaving = ({ unfinishedChange }: TopologySnapshot, { container }: NodeSnapshot): boolean =>
-  unfinishedChange?.leaving.includes(container.volumeName ?? '') ?? false;
+  unfinishedChange?.leaving.includes(container?.volumeName ?? '') ?? false;
 
 /**
  * The nodes that an interrupted change was about to remove, and on which nothing depends anymore. They may be stopped or
@@ -100,7 +100,7 @@ function surplus(
     const isCutOff =
       answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
     const hasNeighbor = [...beside, ...nodes.slice(0, i)].some(
-      (other) => other.container.machine === container.machine,
+      (other) => other.container?.machine === container?.machine,
     );
     return 2 * Number(isCutOff) + Number(hasNeighbor);
   };

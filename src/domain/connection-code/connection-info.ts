@@ -2,7 +2,7 @@ import { publishedAt } from '../addresses';
 import { monitoredName } from '../node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { sharesNetwork, type UserName } from '../spec';
-import { observedRole, selfPeer, topologyStructure, usesTls } from '../topology';
+import { hostOf, observedRole, selfPeer, topologyStructure, usesTls } from '../topology';
 
 export interface Address {
   /** Name or address, without brackets. */
@@ -116,8 +116,10 @@ export function connectionInfo(
 
 type Place = (node: NodeSnapshot) => Address | undefined;
 
-const inside: Place = ({ container, port }) =>
-  container.ip === undefined ? undefined : { host: container.ip, port };
+const inside: Place = (node) => {
+  const host = hostOf(node);
+  return host === undefined ? undefined : { host, port: node.port };
+};
 
 const atHostName: Place = ({ port }) => ({ host: HOST_NAME, port });
 

@@ -109,11 +109,11 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
 
 /** The machines of a Swarm that some nodes are on. */
 export const machinesOf = (nodes: readonly Pick<NodeSnapshot, 'container'>[]): string[] => [
-  ...new Set(nodes.flatMap(({ container }) => container.machine ?? [])),
+  ...new Set(nodes.flatMap(({ container }) => container?.machine ?? [])),
 ];
 
 /** The machines whose failure would leave fewer than `needed` of some nodes. */
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
-  const elsewhere = (machine: string) => nodes.filter(({ container }) => container.machine !== machine);
+  const elsewhere = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
   return machinesOf(nodes).filter((machine) => elsewhere(machine).length < needed);
 }

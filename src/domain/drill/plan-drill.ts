@@ -71,20 +71,18 @@ export function possibleFaults(
 }
 
 /** The other nodes on the same machine of a Swarm that are running. */
-function neighborsOf(
-  { id, container: { machine } }: NodeSnapshot,
-  nodes: readonly NodeSnapshot[],
-): NodeSnapshot[] {
+function neighborsOf({ id, container: own }: NodeSnapshot, nodes: readonly NodeSnapshot[]): NodeSnapshot[] {
+  const machine = own?.machine;
   if (machine === undefined) return [];
   return nodes.filter(
     (other) =>
-      other.id !== id && other.container.machine === machine && capabilities(other).includes('pausable'),
+      other.id !== id && other.container?.machine === machine && capabilities(other).includes('pausable'),
   );
 }
 
 /** Containers of the built-in engine are ordinary processes that use the machine's own network. */
 const onBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
-  isLoopback(container.sharedNetwork?.ip ?? container.ip ?? '');
+  isLoopback(container?.sharedNetwork?.ip ?? container?.ip ?? '');
 
 /**
  * Plans a drill, or returns why it is not possible.

@@ -81,7 +81,7 @@ function intendedShards(topology: TopologySnapshot): WiredShard[] {
 const namesOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ name }) => name);
 
 const addressOf = ({ name, container, port }: NodeSnapshot): string =>
-  `${container.ip || `<address-of-${name}>`} ${port}`;
+  `${container?.ip || `<address-of-${name}>`} ${port}`;
 
 function replicationStep({ master, replicas }: WiredShard): WiringStep {
   return {

@@ -10,7 +10,7 @@ import type { ServerVersion } from '../server-version';
 import type { SlotRange } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type AppRights, type Spec, sharesNetwork, USUAL_RIGHTS } from '../spec';
-import { ownSlots, topologyStructure } from '../topology';
+import { containerOf, ownSlots, topologyStructure } from '../topology';
 import { freeName } from '../validate-spec';
 
 /** A node to create elsewhere. */
@@ -91,7 +91,7 @@ export function blueprintOf(
     const place = places.get(n) as NodePlace;
     return {
       ...place,
-      image: n.container.image,
+      image: containerOf(n).image,
       role,
       address: sharesNetwork(spec) ? HOST_NAME : address(snapshot.nodes.indexOf(n)),
       master: master && places.get(master)?.name,
@@ -142,12 +142,12 @@ function placesOf(
   const oldName = plainName(original);
   return new Map(
     nodes.map((node) => {
-      const container = plainName(node.container.name);
+      const container = plainName(containerOf(node).name);
       const before = publishedPort(node);
       const published = before === undefined ? undefined : (ports.get(before) ?? before);
       const port = published && (shape === 'cluster' || before === node.port) ? published : node.port;
       const stem = container.replace(new RegExp(`-${node.port}$`), '');
-      const isShared = nodes.some((other) => other !== node && other.container.id === node.container.id);
+      const isShared = nodes.some((other) => other !== node && other.container?.id === containerOf(node).id);
       const called = isShared || stem !== container ? `${stem}-${port}` : container;
       const own = freeName(name === oldName ? called : renamed(called, oldName, name), taken);
       taken.push(own);
@@ -162,7 +162,7 @@ const renamed = (container: string, from: string, to: string): string =>
 
 /** A server in its machine's own network is reachable there under its own port. */
 export const publishedPort = ({ port, container }: NodeSnapshot): number | undefined =>
-  container.publishedPort ?? (container.networkName === 'host' ? port : undefined);
+  container?.publishedPort ?? (container?.networkName === 'host' ? port : undefined);
 
 export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
   const view = sentinelViews(snapshot)[0]?.view;

@@ -3,6 +3,7 @@ import { atLeast } from '../server-version';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
 import { type Text, text } from '../text';
+import { hostOf } from '../topology';
 
 /** The longest a handover may make writers wait, ms. */
 export const WRITERS_WAIT_MS: Readonly<Record<Shape, number>> = {
@@ -123,7 +124,7 @@ export const nodeRef = (node: NodeSnapshot): NodeRef => ({
   id: node.id,
   name: node.name,
   // A container in its host's network has no address of its own, so use the one other nodes use.
-  ip: node.container.ip ?? node.addresses?.[0]?.replace(/:\d+$/, '') ?? '',
+  ip: hostOf(node) ?? node.addresses?.[0]?.replace(/:\d+$/, '') ?? '',
   port: node.port,
 });
 

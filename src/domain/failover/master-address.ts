@@ -1,7 +1,7 @@
 import { isAddress } from '../addresses';
 import { sentinelViews } from '../node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { isAt, observedRole, seenByMaster } from '../topology';
+import { hostOf, isAt, observedRole, seenByMaster } from '../topology';
 import { type NodeRef, nodeRef } from './failover-plan';
 
 type Address = Pick<NodeRef, 'ip' | 'port'>;
@@ -28,7 +28,7 @@ function forSentinels(snapshot: TopologySnapshot, node: NodeSnapshot): Address |
   const numeric = listed.flat().find(({ ip }) => isAddress(ip));
   // A sentinel that reports no name may not resolve any.
   if (!views.every(({ masterIp }, i) => named[i] || !isAddress(masterIp))) return numeric;
-  const isTranslated = numeric && numeric.ip !== node.container.ip;
+  const isTranslated = numeric && numeric.ip !== hostOf(node);
   return named.find(Boolean) ?? (isTranslated ? numeric : byContainerName(snapshot, node));
 }
 
@@ -51,9 +51,10 @@ function byContainerName(
   { nodes }: TopologySnapshot,
   { container, port }: NodeSnapshot,
 ): Address | undefined {
+  if (!container) return undefined;
   const { name, networkName = 'none' } = container;
   const isShared = nodes.every(
-    (n) => observedRole(n) === undefined || n.container.networkName === networkName,
+    (n) => observedRole(n) === undefined || n.container?.networkName === networkName,
   );
   return isShared && !WITHOUT_DNS.includes(networkName) && name.length <= LONGEST_NAME
     ? { ip: name, port }

@@ -292,7 +292,7 @@ function promotion(
   const old = masterOf(node, snapshot);
   // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.
   const isSilent = method === 'promote' && old && old.answer.kind !== 'data' && !isStopped({ nodes: [old] });
-  const fenced = old && isSilent && old.container.id ? nodeRef(old) : undefined;
+  const fenced = old && isSilent && old.container ? nodeRef(old) : undefined;
   const to = newMasterRef(snapshot, node);
   return {
     method,
@@ -310,7 +310,7 @@ function promotion(
                   {
                     what: text('Kill {0}: it might come back as a second master', fenced.name),
                     node: fenced.name,
-                    commands: [`docker kill ${old?.container.name}`],
+                    commands: [`docker kill ${old?.container?.name}`],
                   },
                 ]
               : []),

@@ -6,7 +6,7 @@ import { advise, type Remedy, repairWith } from '../repair/repair';
 import { formatSlots } from '../slots/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { isAt, isMasterElsewhere, isReached, nodeAt, peersById } from '../topology';
+import { hostOf, isAt, isMasterElsewhere, isReached, nodeAt, peersById } from '../topology';
 import { userAction } from '../user-actions';
 import {
   type ClusterMember,
@@ -185,7 +185,7 @@ const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted
   return members.flatMap((member) => {
     const { node, view, self } = member;
     const { config, container } = node.evidence ?? {};
-    const own = [node.container.ip, ...(container?.networks.map((n) => n.address) ?? [])].filter(
+    const own = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
       (ip): ip is string => ip !== undefined && ip !== '',
     );
     if (!config || own.length === 0 || config.announceIp !== '' || config.announceClientIp !== '') return [];
@@ -208,7 +208,7 @@ const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted
 
 /** Whether the address is valid because both servers run in the same container. */
 const isInside = (ip: string, { container }: NodeSnapshot, by: ClusterMember): boolean =>
-  isLoopback(ip) && by.node.container.id === container.id;
+  isLoopback(ip) && by.node.container?.id === container?.id;
 
 export const driftedAddress: Rule = {
   id: 'drifted-address',
@@ -413,7 +413,7 @@ export const leftovers: Rule = {
 function isGone(peer: ClusterPeer, { nodes, unseenMachines }: TopologySnapshot): boolean {
   if (peer.slots.length > 0 || unseenMachines) return false;
   return !nodes.some((n) => {
-    if (n.container.state === 'absent') return false;
+    if (!n.container) return false;
     if (n.answer.kind === 'data') return n.answer.cluster?.myId === peer.id;
     const mayBe = n.port === peer.port && (peer.ip === '' || n.container.ip === undefined);
     return mayBe || isAt(n, peer.ip, peer.port);

@@ -259,7 +259,7 @@ export const bareMaster: Rule = {
     return counts
       .filter((c) => c.replicas === 0)
       .map(({ master: { node, view } }) => ({ node, absent: returning(snapshot, node, view) }))
-      .filter(({ absent }) => !absent.some(({ container }) => container.machineIsAway))
+      .filter(({ absent }) => !absent.some(({ container }) => container?.machineIsAway))
       .map(({ node, absent }) => ({
         about: node.id,
         ...(isAloneByChoice(node, snapshot) && { severity: 'info' }),
@@ -361,6 +361,6 @@ function canBePublished({ nodes }: TopologySnapshot): boolean {
 
 function mayAnnounce({ answer, container, port, evidence }: NodeSnapshot): boolean {
   if (answer.kind !== 'data' || evidence?.engineIsAway !== false) return false;
-  const itsOwn = container.publishedPort === undefined || container.publishedPort === port;
+  const itsOwn = container?.publishedPort === undefined || container?.publishedPort === port;
   return itsOwn && Number.parseInt(answer.server.version, 10) >= ANNOUNCES;
 }

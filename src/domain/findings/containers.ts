@@ -4,6 +4,7 @@ import { formatBytes } from '../format';
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
+import { containerOf } from '../topology';
 import { evidenceLine, idsOf, type Match, namesOf, type Rule, reconnect, someNames } from './rule';
 import { exitsOf, symptomsOfAbsence } from './symptoms';
 
@@ -15,8 +16,8 @@ export const cutOff: Rule = {
   repairs: ['joinNetwork'],
   afterMs: 0,
   find: (snapshot) =>
-    [...new Set(snapshot.nodes.flatMap(({ container }) => container.cutOffFrom ?? []))].map((network) => {
-      const lost = snapshot.nodes.filter(({ container }) => container.cutOffFrom === network);
+    [...new Set(snapshot.nodes.flatMap(({ container }) => container?.cutOffFrom ?? []))].map((network) => {
+      const lost = snapshot.nodes.filter(({ container }) => container?.cutOffFrom === network);
       return {
         about: idsOf(lost).join(' '),
         what:
@@ -25,7 +26,9 @@ export const cutOff: Rule = {
             : text('{0} nodes are cut off from their network: {1}', lost.length, someNames(lost)),
         why: text('Neither clients nor other nodes can reach what is cut off, although it is running.'),
         nodes: idsOf(lost),
-        evidence: lost.slice(0, 6).map((node) => evidenceLine(node, `${node.container.status}; networks: -`)),
+        evidence: lost
+          .slice(0, 6)
+          .map((node) => evidenceLine(node, `${containerOf(node).status}; networks: -`)),
         remedy: reconnect(lost, network),
         explains: symptomsOfAbsence(lost, snapshot),
       };
@@ -83,7 +86,7 @@ export const foreignCertificate: Rule = {
   find: ({ nodes }) =>
     nodes.flatMap((node) => {
       const { certificate, container } = node.evidence ?? {};
-      const { ip } = node.container;
+      const { ip } = node.container ?? {};
       const has = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
       const missing = [...has].filter((one) => one && !certificate?.addresses.includes(one));
       if (!certificate || missing.length === 0) return [];
@@ -132,7 +135,7 @@ export const hanging: Rule = {
 };
 
 const isBusy = ({ container, answer, evidence }: NodeSnapshot): boolean =>
-  container.state === 'running' &&
+  container?.state === 'running' &&
   answer.kind === 'unreachable' &&
   answer.reason === 'timeout' &&
   (evidence?.coreShare ?? 0) >= BUSY;
@@ -169,7 +172,7 @@ const why = () =>
 
 function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Match {
   // A container that the engine keeps restarting cannot be started, only re-created.
-  const stopped = node.container.state === 'exited';
+  const stopped = node.container?.state === 'exited';
   return {
     about: node.id,
     severity: 'error',
@@ -233,7 +236,7 @@ export const noVolume: Rule = {
  */
 const wasKilled = ({ container, evidence }: NodeSnapshot): boolean =>
   evidence?.container?.oomKilled === true &&
-  (container.state !== 'running' || evidence.container.restartCount > 0);
+  (container?.state !== 'running' || evidence.container.restartCount > 0);
 
 export const outOfMemory: Rule = {
   id: 'out-of-memory',
@@ -248,7 +251,7 @@ export const outOfMemory: Rule = {
       why: text('Everything it had not written to disk is lost, and it will happen again.'),
       nodes: [node.id],
       evidence: [
-        evidenceLine(node, `OOMKilled, ${node.container.status}`),
+        evidenceLine(node, `OOMKilled, ${containerOf(node).status}`),
         evidenceLine(node, `memory limit ${formatBytes(node.evidence?.container?.memoryLimit ?? 0)}`),
       ],
       remedy: advise(text('Give the container more memory, or set maxmemory well below its limit.')),
@@ -264,7 +267,7 @@ export const paused: Rule = {
   repairs: ['unpauseNodes'],
   afterMs: 0,
   find: (snapshot) => {
-    const found = snapshot.nodes.filter((n) => n.container.state === 'paused');
+    const found = snapshot.nodes.filter((n) => n.container?.state === 'paused');
     if (found.length === 0) return [];
     return [
       {
@@ -277,7 +280,7 @@ export const paused: Rule = {
           'Clients wait for a paused node instead of failing. When it is unpaused, it is unaware that time has passed.',
         ),
         nodes: idsOf(found),
-        evidence: found.slice(0, 6).map((node) => evidenceLine(node, node.container.status)),
+        evidence: found.slice(0, 6).map((node) => evidenceLine(node, containerOf(node).status)),
         remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),
         explains: symptomsOfAbsence(found, snapshot),
       },
@@ -302,7 +305,7 @@ export const portTaken: Rule = {
           what: text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
           why: text('Only one of them can run at a time.'),
           nodes: [node.id],
-          evidence: [evidenceLine(node, `${node.container.status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
+          evidence: [evidenceLine(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
           remedy: advise(text('Recreate one of the containers with a different port.')),
           explains: exitsOf([node]),
         },

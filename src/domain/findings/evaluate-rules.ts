@@ -286,7 +286,7 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Remedy {
 function applicable(rules: readonly Rule[], { state, nodes }: TopologySnapshot): readonly Rule[] {
   const always = rules.filter(({ id }) => MISSING_PARTS.some((rule) => rule.id === id));
   if (state !== 'complete') return state === 'partial' ? always : [];
-  const isStopped = nodes.every((n) => n.container.state === 'exited' || n.container.state === 'created');
+  const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
   return isStopped
     ? [...always, ...rules.filter(({ id }) => [exited.id, modulesTwice.id, outOfMemory.id].includes(id))]
     : rules;

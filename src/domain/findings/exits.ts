@@ -2,6 +2,7 @@ import { CRASH, FATAL_MESSAGES, type KnownMessage, meaningOf, UNRESOLVED_NAME } 
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
+import { containerOf } from '../topology';
 import { type EvidenceLine, evidenceLine, groupBy, idsOf, type Match, type Rule, someNames } from './rule';
 import { symptomsOfAbsence } from './symptoms';
 
@@ -41,7 +42,7 @@ const READ_THE_LOG = text('Check its log: the last lines before each exit show t
 const STOPPED_CODES: readonly number[] = [0, 130, 137, 143];
 
 function hasFailed(node: NodeSnapshot): boolean {
-  const { state, machineIsAway } = node.container;
+  const { state, machineIsAway } = node.container ?? {};
   if ((state !== 'exited' && state !== 'created') || machineIsAway) return false;
   return (
     !STOPPED_CODES.includes(node.evidence?.container?.exitCode ?? 0) || meaningOfExit(node) === DAEMONIZED
@@ -97,7 +98,7 @@ function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: Top
 
 /** Waiting for the next attempt, or up for less than 30 s after several. */
 export const isRestarting = ({ container, evidence, answer }: NodeSnapshot): boolean =>
-  container.state === 'restarting' ||
+  container?.state === 'restarting' ||
   ((evidence?.container?.restartCount ?? 0) >= 3 &&
     ('server' in answer ? answer.server.uptimeSeconds < 30 : isNotListening(answer)));
 
@@ -127,7 +128,7 @@ export const restarting: Rule = {
         nodes: [node.id],
         evidence: [
           ...logEvidence(node),
-          evidenceLine(node, node.container.status),
+          evidenceLine(node, containerOf(node).status),
           evidenceLine(node, `RestartCount ${node.evidence?.container?.restartCount ?? '?'}`),
         ],
         remedy: advise(meaning?.advice ?? READ_THE_LOG),

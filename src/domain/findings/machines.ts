@@ -17,7 +17,7 @@ export const machineAway: Rule = {
   repairs: [],
   afterMs: 0,
   find: ({ nodes, unseenMachines = [] }) => {
-    const away = nodes.filter(({ container }) => container.machineIsAway);
+    const away = nodes.filter(({ container }) => container?.machineIsAway);
     const unseen = unseenMachines.map((machine) =>
       match(machine, 'unseen', [], {
         what: text('{0} is not responding, and may have more nodes of this topology', machine),
@@ -50,9 +50,9 @@ export const machineStopped: Rule = {
   afterMs: 5000,
   find: ({ nodes }) => {
     const isStopped = ({ container }: NodeSnapshot) =>
-      container.state === 'exited' && !container.machineIsAway;
+      container?.state === 'exited' && !container?.machineIsAway;
     // If nothing runs anywhere, that is deliberate.
-    const machines = nodes.some(({ container }) => container.state === 'running') ? machinesOf(nodes) : [];
+    const machines = nodes.some(({ container }) => container?.state === 'running') ? machinesOf(nodes) : [];
     return machines.flatMap((machine) => {
       const there = nodes.filter(isOn(machine));
       if (!there.every(isStopped)) return [];
@@ -80,7 +80,7 @@ export const vitalMachine: Rule = {
   find: (snapshot) => {
     const machines = machinesOf(snapshot.nodes);
     // While a machine is away, every other one may be vital. That ends when it returns.
-    if (machines.length < 2 || snapshot.nodes.some(({ container }) => container.machineIsAway)) return [];
+    if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
     return [...shardsOnOne(machines, snapshot), ...mostMasters(snapshot), ...mostSentinels(snapshot)];
   },
 };
@@ -88,7 +88,7 @@ export const vitalMachine: Rule = {
 const isOn =
   (machine: string) =>
   ({ container }: NodeSnapshot): boolean =>
-    container.machine === machine;
+    container?.machine === machine;
 
 const match = (
   machine: string,

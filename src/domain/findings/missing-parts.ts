@@ -8,7 +8,7 @@ import { evidenceLine, type Rule, someNames } from './rule';
 /** What a topology has lost, in one sentence. */
 export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
   const containers = [
-    ...nodes.map(({ container }) => container),
+    ...nodes.map(({ remains }) => ({ name: remains.containerName })),
     ...(holder ? [{ name: holderName(name) }] : []),
   ];
   const ofContainers =
@@ -67,7 +67,7 @@ const partsRemoved: Rule = {
         nodes: [],
         evidence: missing.nodes
           .slice(0, 6)
-          .map((node) => evidenceLine(node, `volume ${node.container.volumeName}`)),
+          .map((node) => evidenceLine(node, `volume ${node.remains.volumeName}`)),
         remedy: repairWith({ kind: 'rebuild' }),
         explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? ['cut-off', 'exited'] : [])] }],
       },

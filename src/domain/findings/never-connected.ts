@@ -5,7 +5,7 @@ import { advise, repairWith } from '../repair/repair';
 import { onlyMaster } from '../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { addressOf, nodeAt } from '../topology';
+import { addressOf, hostOf, nodeAt } from '../topology';
 import { areApart, commonNetwork, networkWords } from './containers';
 import {
   evidenceLine,
@@ -84,9 +84,9 @@ const isOwnContainer = (
 ): boolean =>
   (isLoopback(host) || host === 'localhost' || host === '0.0.0.0') &&
   // The built-in engine gives every container a loopback address.
-  host !== master?.container.ip &&
-  container.networkName !== 'host' &&
-  container.id !== master?.container.id;
+  host !== master?.container?.ip &&
+  container?.networkName !== 'host' &&
+  container?.id !== master?.container?.id;
 
 const sentinelWrongAddress: Rule = {
   id: 'sentinel-wrong-address',
@@ -98,7 +98,7 @@ const sentinelWrongAddress: Rule = {
     const master = onlyMaster(snapshot);
     const lost = unconnectedSentinels(snapshot).filter(({ node, view }) => {
       const there = nodeAt(snapshot, view.masterIp, view.masterPort);
-      if ((there && there.container.state !== 'absent') || view.failoverState) return false;
+      if ((there && there.container !== undefined) || view.failoverState) return false;
       return master !== undefined || (!view.masterRunId && isOwnContainer(view.masterIp, node, master));
     });
     const [first] = lost;
@@ -141,7 +141,7 @@ function wrongAddress({ node, view }: MonitoringSentinel, master: NodeSnapshot |
     'Sentinels monitor {0}, but the master {1} is at {2}',
     address,
     master.name,
-    `${master.container.ip ?? ''}:${master.port}`,
+    `${hostOf(master) ?? ''}:${master.port}`,
   );
 }
 

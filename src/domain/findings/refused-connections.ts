@@ -103,14 +103,14 @@ export const loading: Rule = {
 /** Whether others have to reach a running node at its container's address, rather than over a shared loopback. */
 function isReachedFromOutside(node: NodeSnapshot): boolean {
   const { container, answer, evidence } = node;
-  if (!('server' in answer) || !container.ip || isLoopback(container.ip)) return false;
+  if (!('server' in answer) || !container?.ip || isLoopback(container?.ip)) return false;
   const networks = networksOf(node) ?? [];
   if (networks.length === 0 || networks.includes('host')) return false;
   const replicas =
     answer.kind === 'data' && answer.replication.role === 'master' ? answer.replication.replicas : [];
   const sharesLoopback =
     (evidence?.sharesContainerWith ?? []).length > 0 || replicas.some(({ ip }) => isLoopback(ip));
-  return !sharesLoopback || container.publishedPort !== undefined;
+  return !sharesLoopback || container?.publishedPort !== undefined;
 }
 
 /** A dash marks an address as optional. */

@@ -66,9 +66,7 @@ function causeOf(
   }
   if (master?.answer.kind === 'sentinel') return 'wrongPort';
   if (master && master.answer.kind !== 'data') return 'masterAway';
-  const host = snapshot.nodes.find(
-    (n) => n.container.state !== 'absent' && isAt(n, facts.masterHost, n.port),
-  );
+  const host = snapshot.nodes.find((n) => n.container !== undefined && isAt(n, facts.masterHost, n.port));
   if (!master && host) return 'wrongPort';
   if (/WRONGPASS|invalid password/i.test(linkError)) return 'wrongPassword';
   if (/NOAUTH/.test(linkError)) return 'noPassword';

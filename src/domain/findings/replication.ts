@@ -189,7 +189,7 @@ export const demotedMaster: Rule = {
   find: (snapshot) => {
     if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
     return brokenLinks(snapshot).flatMap(({ node, master, address, facts }) => {
-      const isUnknown = !master || master.container.state === 'absent';
+      const isUnknown = !master?.container;
       // A replica that was set up by command has no master in its configuration either, but it was once connected.
       if (!isUnknown || !node.evidence?.startsAsMaster || facts.linkDownSeconds !== -1) return [];
       return {

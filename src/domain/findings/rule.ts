@@ -90,7 +90,7 @@ export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => node
 
 /** What reconnects nodes that are cut off. A running container cannot join the network of another one. */
 export const reconnect = (nodes: readonly NodeSnapshot[], network: string): Remedy =>
-  nodes.some(({ container }) => container.sharedNetwork)
+  nodes.some(({ container }) => container?.sharedNetwork)
     ? advise(text('Stop all nodes, then use {0}.', userAction('startAll')))
     : repairWith({ kind: 'joinNetwork', nodes: idsOf(nodes), network });
 
@@ -99,17 +99,17 @@ export const reconnect = (nodes: readonly NodeSnapshot[], network: string): Reme
  * undefined if there are none. Nodes whose machine does not respond are up to the user.
  */
 export function wakeNodes(nodes: readonly NodeSnapshot[]): Remedy | undefined {
-  const there = nodes.filter((n) => !n.container.machineIsAway);
-  const stopped = there.filter((n) => n.container.state === 'exited');
+  const there = nodes.filter((n) => !n.container?.machineIsAway);
+  const stopped = there.filter((n) => n.container?.state === 'exited');
   if (stopped.length > 0) return repairWith({ kind: 'startNodes', nodes: idsOf(stopped) });
-  const paused = there.filter((n) => n.container.state === 'paused');
+  const paused = there.filter((n) => n.container?.state === 'paused');
   if (paused.length > 0) return repairWith({ kind: 'unpauseNodes', nodes: idsOf(paused) });
-  const network = there.find((n) => n.container.cutOffFrom !== undefined)?.container.cutOffFrom;
+  const network = there.find((n) => n.container?.cutOffFrom !== undefined)?.container?.cutOffFrom;
   if (network !== undefined) {
-    const cutOff = there.filter((n) => n.container.cutOffFrom === network);
+    const cutOff = there.filter((n) => n.container?.cutOffFrom === network);
     return reconnect(cutOff, network);
   }
-  const away = nodes.find((n) => n.container.machineIsAway)?.container.machine;
+  const away = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
   return away === undefined ? undefined : advise(text('Start the machine {0}', away));
 }
 

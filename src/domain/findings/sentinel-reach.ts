@@ -5,7 +5,7 @@ import { unresolvedNames } from '../logs/log-causes';
 import { advise, type Remedy, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { isAt, masterOf, nodeAt, observedRole } from '../topology';
+import { hostOf, isAt, masterOf, nodeAt, observedRole } from '../topology';
 import { areApart, commonNetwork } from './containers';
 import { onlyMaster } from './replication-links';
 import {
@@ -86,11 +86,11 @@ function obstacle(
   const apart = sentinels.filter((sentinel) => areApart(sentinel, target));
   const network = commonNetwork([target]);
   const prefix = target.intended === 'sentinel' ? 'sentinel announce' : 'replica-announce';
-  const host = settings[`${prefix}-ip`] || target.container.ip;
+  const host = settings[`${prefix}-ip`] || hostOf(target);
   const port = Number(settings[`${prefix}-port`]) || target.port;
   const isOwnAddress =
     port === target.port &&
-    (host === target.container.ip || (!isAddress(host ?? '') && hasName(target, host ?? '')));
+    (host === hostOf(target) || (!isAddress(host ?? '') && hasName(target, host ?? '')));
   if (observedRole(target) !== 'master' && host !== undefined) {
     if (
       !isAddress(host) &&

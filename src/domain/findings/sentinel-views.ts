@@ -4,7 +4,7 @@ import { MASTER_NAME } from '../exercise/progress';
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { isAt, nodeAt, observedRole } from '../topology';
+import { hostOf, isAt, nodeAt, observedRole } from '../topology';
 import {
   evidenceLine,
   type Match,
@@ -220,7 +220,7 @@ interface Peer {
 function exists({ ip, port, runId }: Peer, { nodes, unseenMachines }: TopologySnapshot): boolean {
   if (unseenMachines) return true;
   return nodes.some((n) => {
-    if (n.container.state === 'absent') return false;
+    if (!n.container) return false;
     if (n.answer.kind === 'sentinel') return n.answer.myId === runId;
     if (isAt(n, ip, port)) return true;
     if (n.answer.kind === 'data') return n.answer.server.runId === runId;
@@ -314,7 +314,7 @@ export const twoAddresses: Rule = {
     // problem.
     const other = linked.filter(({ facts }) => `${facts.masterHost}:${facts.masterPort}` !== address);
     const isElsewhere = snapshot.nodes.some(
-      (n) => n !== master.node && n.container.ip !== undefined && `${n.container.ip}:${n.port}` === address,
+      (n) => n !== master.node && hostOf(n) !== undefined && `${hostOf(n)}:${n.port}` === address,
     );
     const [first] = other;
     if (!first || other.length < linked.length || isElsewhere) return [];

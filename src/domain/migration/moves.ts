@@ -9,7 +9,7 @@ import {
 } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { observedRole, ownSlots, topologyStructure } from '../topology';
+import { hostOf, observedRole, ownSlots, topologyStructure } from '../topology';
 
 /** A number of slots to move between two masters, before the individual slots are chosen. */
 interface PlannedTransfer {
@@ -183,9 +183,7 @@ function ownsByHearsay(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean
   return nodes.some(
     ({ answer }) =>
       answer.kind === 'data' &&
-      answer.cluster?.peers.some(
-        (p) => p.slots.length > 0 && p.port === node.port && p.ip === node.container.ip,
-      ),
+      answer.cluster?.peers.some((p) => p.slots.length > 0 && p.port === node.port && p.ip === hostOf(node)),
   );
 }
 

@@ -1,7 +1,7 @@
 import { slotsInBoth } from '../slots/slot-ranges';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { masterOf, observedRole, ownSlots, selfPeer } from '../topology';
+import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../topology';
 import { userAction } from '../user-actions';
 
 /** A master that reports an open slot, and which node it names as the other end. */
@@ -93,7 +93,7 @@ function successorOf(snapshot: TopologySnapshot, clusterId: string): string | un
 
 function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
   return snapshot.nodes.some((n) =>
-    viewOf(n)?.peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === node.container.ip),
+    viewOf(n)?.peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node)),
   );
 }
 
@@ -176,7 +176,7 @@ function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {
   const place = snapshot.nodes
     .flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster?.peers ?? []) : []))
     .find((p) => p.id === clusterId);
-  return snapshot.nodes.some((n) => n.port === place?.port && n.container.ip === place.ip);
+  return snapshot.nodes.some((n) => n.port === place?.port && hostOf(n) === place.ip);
 }
 
 const nameOf = (snapshot: TopologySnapshot, id: string) =>

@@ -6,7 +6,7 @@ import { turnsUsAway } from '../refusals';
 import { formatSlots } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { isMasterElsewhere, masterOf, observedRole, topologyStructure, usesTls } from '../topology';
+import { hostOf, isMasterElsewhere, masterOf, observedRole, topologyStructure, usesTls } from '../topology';
 import { userAction } from '../user-actions';
 import type { Repair } from './repair';
 import { NO_FILE, noRepair, onceEach, type Planned, plan, promoteStep, type RepairStep } from './repair-plan';
@@ -39,7 +39,7 @@ function clusterPlace(node: NodeSnapshot, self: ClusterPeer): NodeRef {
   const ref = nodeRef(node);
   return {
     ...ref,
-    ip: ref.ip || self.ip || (node.container.networkName === 'host' ? '127.0.0.1' : ''),
+    ip: ref.ip || self.ip || (node.container?.networkName === 'host' ? '127.0.0.1' : ''),
     port: node.port || self.port,
   };
 }
@@ -277,9 +277,9 @@ export function wrongAnnouncement(
   // Otherwise it has changed since this evidence was collected.
   if (misannounced?.ip === ip && misannounced.port === port) return misannounced;
   // With a published port, a loopback address works for clients on the host, but not on the cluster bus.
-  if (!isLoopback(ip) || config?.announceIp !== ip || !node.container.ip) return undefined;
+  if (!isLoopback(ip) || config?.announceIp !== ip || !hostOf(node)) return undefined;
   const other = nodes.find(
-    ({ container }) => container.id && container.ip && container.ip !== node.container.ip,
+    ({ container }) => container?.id && container?.ip && container?.ip !== hostOf(node),
   );
   return other && { ip, port, met: `for ${other.name}, this is its own container` };
 }
@@ -287,7 +287,7 @@ export function wrongAnnouncement(
 function rightAnnouncement({ node, self }: Clustered, tls: boolean): [name: string, value: string][] {
   const names = Object.keys(node.evidence?.config?.announced ?? {});
   const ports = names.filter((name) => name.endsWith('port'));
-  const { ip, publishedPort } = node.container;
+  const { ip, publishedPort } = node.container ?? {};
   if (self.ip === ip) return ports.map((name) => [name, '0']);
   // Reached from outside, for example through a router: the address may be right, but the port differs there.
   if (!isLoopback(self.ip) && publishedPort !== undefined && publishedPort !== self.port) {
@@ -348,7 +348,7 @@ function servingMasterOf({ id }: NodeRef, snapshot: TopologySnapshot): NodeSnaps
   const master = replica && masterOf(replica, snapshot);
   if (replica?.answer.kind !== 'data' || master?.answer.kind !== 'unreachable') return undefined;
   const { reason } = master.answer;
-  if (reason === 'cutOff' || master.container.machineIsAway) return undefined;
+  if (reason === 'cutOff' || master.container?.machineIsAway) return undefined;
   const { replication } = replica.answer;
   const silence = replication.role === 'replica' ? replication.lastIoSeconds : undefined;
   const replies = turnsUsAway(master) || !['timeout', 'refused', 'route'].includes(reason);

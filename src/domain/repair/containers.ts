@@ -13,7 +13,7 @@ import { hasFixedAddress, networksOf } from '../findings/containers';
 import { namesOf } from '../findings/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { nodeAt, observedRole } from '../topology';
+import { containerOf, nodeAt, observedRole } from '../topology';
 import { userAction } from '../user-actions';
 import { type Clustered, clusteredIn } from './cluster';
 import { planMeetAgain } from './meet';
@@ -111,7 +111,7 @@ export function planJoinNetwork(
 ): Planned {
   const repair = { kind, nodes, network } as const;
   const named = snapshot.nodes.filter((n) => nodes.includes(n.id));
-  const gone = named.find((n) => n.container.state === 'absent');
+  const gone = named.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
   const outside = named.filter((n) => !networksOf(n)?.includes(network));
   if (outside.length === 0) return noRepair(text('They are already connected to network {0}.', network));
@@ -138,7 +138,7 @@ export function planJoinNetwork(
 function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string | undefined {
   const myId = node.answer.kind === 'data' ? node.answer.cluster?.myId : undefined;
   const listed =
-    node.container.cutOffFrom === undefined
+    node.container?.cutOffFrom === undefined
       ? clusteredIn(snapshot)
           .filter((c) => c.node.id !== node.id)
           .flatMap((c) => c.view.peers.find((p) => p.id === myId)?.ip || [])
@@ -148,7 +148,7 @@ function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string |
   return listed.find(
     (ip) =>
       IP.test(ip) &&
-      !snapshot.nodes.some(({ container }) => container.ip === ip || container.gateways?.includes(ip)),
+      !snapshot.nodes.some(({ container }) => container?.ip === ip || container?.gateways?.includes(ip)),
   );
 }
 
@@ -173,7 +173,7 @@ function mentionedBy({ answer }: NodeSnapshot): readonly { readonly ip: string; 
 function lacksLink(now: TopologySnapshot, id: string): string | undefined {
   const node = now.nodes.find((n) => n.id === id);
   if (node?.answer.kind === 'sentinel') return undefined;
-  if (node?.answer.kind !== 'data') return `${node?.name ?? id}: ${node?.container.status ?? 'gone'}`;
+  if (node?.answer.kind !== 'data') return `${node?.name ?? id}: ${node?.container?.status ?? 'gone'}`;
   const { cluster, replication } = node.answer;
   const apart = clusteredIn(now).find(
     (c) => c.node.id !== id && c.view.peers.some((p) => p.id === cluster?.myId && !p.linkConnected),
@@ -198,11 +198,11 @@ export function planPublishPort(
   const wanted = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
   const members = clusteredIn(snapshot);
   const data = snapshot.shape === 'cluster' ? snapshot.nodes : wanted;
-  const hidden = wanted.filter((n) => n.container.publishedPort === undefined);
+  const hidden = wanted.filter((n) => n.container?.publishedPort === undefined);
   const obstacle = recreationObstacle(wanted, snapshot) ?? lossByRecreation(hidden);
   if (obstacle) return obstacle;
   const other = data.find(
-    (n) => n.container.publishedPort !== undefined && n.container.publishedPort !== n.port,
+    (n) => n.container?.publishedPort !== undefined && n.container?.publishedPort !== n.port,
   );
   if (other)
     return noRepair(
@@ -291,7 +291,7 @@ function recreationObstacle(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
 ): NoRepair | undefined {
-  const gone = nodes.find((n) => n.container.state === 'absent');
+  const gone = nodes.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
   const busy = failingOver(snapshot);
   if (busy !== undefined)
@@ -333,9 +333,9 @@ function recreation(n: NodeSnapshot, change: ContainerChange): RepairStep {
       withinMs: BACK_MS,
       lacks: (now) => {
         const there = now.nodes.find((o) => o.name === n.name);
-        if (there && observedRole(there) !== undefined && there.container.id !== n.container.id)
+        if (there && observedRole(there) !== undefined && there.container?.id !== containerOf(n).id)
           return undefined;
-        return `${n.name}: ${there?.container.status ?? 'gone'}${sentinel ? '' : ', loading'}`;
+        return `${n.name}: ${there?.container?.status ?? 'gone'}${sentinel ? '' : ', loading'}`;
       },
     },
   };
@@ -356,9 +356,9 @@ export function planRenewCertificates(
   snapshot: TopologySnapshot,
 ): Planned {
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const gone = nodes.find((n) => n.container.state === 'absent');
+  const gone = nodes.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const paused = nodes.find((n) => n.container.state === 'paused');
+  const paused = nodes.find((n) => n.container?.state === 'paused');
   if (paused) return noRepair(text('{0} is paused', paused.name));
   if (nodes.length === 0) return noRepair(text('None of these nodes exists any longer.'));
   return plan(repair, nodes.map(certification), costsOf(nodes));
@@ -369,7 +369,7 @@ export function planRenewCertificates(
  * Stopped nodes stay stopped.
  */
 function howOf({ answer, container }: NodeSnapshot): RenewCertificatesStep['how'] {
-  if (container.state !== 'running') return 'atNextStart';
+  if (container?.state !== 'running') return 'atNextStart';
   return answer.kind === 'data' ? 'reload' : 'restart';
 }
 

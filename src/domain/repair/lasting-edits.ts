@@ -169,7 +169,7 @@ function recreationEdit(change: ContainerChange, { container, evidence, port }: 
     case 'volume':
       return text('mount a volume at {0}', evidence?.config?.dir || '/data');
     case 'fixedAddress':
-      return text('add “ipv4_address: {0}” to its network', container.ip ?? '');
+      return text('add “ipv4_address: {0}” to its network', container?.ip ?? '');
     case 'publish':
       return text('add “127.0.0.1:{0}:{0}” to its ports', port);
     case 'modules':

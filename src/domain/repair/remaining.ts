@@ -30,7 +30,7 @@ export function recheck(
 ): Recheck {
   const remaining = findings.filter((f) => f.severity !== 'info' || repaired.some(({ id }) => id === f.id));
   const unchecked = before.nodes.flatMap(({ id, name, container }) => {
-    if (container.state === 'absent') return [];
+    if (!container) return [];
     const node = examined.nodes.find((n) => n.id === id);
     if (!node) return text('{0} is no longer part of the topology', name);
     return observedRole(node)
@@ -55,7 +55,7 @@ const EFFECT_MS = 40_000;
  */
 export function settlingTime({ remaining, examined }: Recheck, unrelated: readonly Finding[]): number {
   if (remaining.length === 0)
-    return examined.nodes.every((n) => n.container.state === 'running') ? EFFECT_MS : 0;
+    return examined.nodes.every((n) => n.container?.state === 'running') ? EFFECT_MS : 0;
   const timeOf = ({ id, rule }: Finding): number =>
     rule === 'tilt' || !currentFinding(unrelated, id)
       ? EFFECT_MS

@@ -102,7 +102,7 @@ export const responds = ({ id, name }: NodeSnapshot): Condition => ({
   withinMs: 60_000,
   lacks: (now) => {
     const node = now.nodes.find((n) => n.id === id);
-    return node && observedRole(node) ? undefined : `${name}: ${node?.container.status ?? 'gone'}`;
+    return node && observedRole(node) ? undefined : `${name}: ${node?.container?.status ?? 'gone'}`;
   },
 });
 
@@ -332,7 +332,7 @@ const knownHostname = ({ addresses = [] }: NodeSnapshot): string | undefined =>
 
 /** A name that leads to a node, or its address in the networks in which the engine resolves no names. */
 export function hostnameOf(node: NodeSnapshot): string {
-  const { name, networkName = 'host' } = node.container;
+  const { name = node.name, networkName = 'host' } = node.container ?? {};
   return ['bridge', 'host', 'podman'].includes(networkName)
     ? nodeRef(node).ip
     : (knownHostname(node) ?? name);

@@ -80,8 +80,8 @@ export function planSpreadMasters(
     const [next] = masters.flatMap((master) => {
       const after = (to: NodeSnapshot) => masters.map((one) => (one === master ? to : one));
       const isBetter = (to: NodeSnapshot) =>
-        !vitalMachines(after(to), needed).includes(to.container.machine ?? '');
-      const shard = master.container.machine === crowded && shardFor(snapshot, master.id);
+        !vitalMachines(after(to), needed).includes(to.container?.machine ?? '');
+      const shard = master.container?.machine === crowded && shardFor(snapshot, master.id);
       const successor = shard && successorIn(shard, snapshot, isBetter);
       return successor ? [{ to: successor.node.id, masters: after(successor.node) }] : [];
     });

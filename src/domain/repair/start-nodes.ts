@@ -23,9 +23,9 @@ export function planWake(
 ): Planned {
   const how = repair.kind === 'startNodes' ? 'start' : 'unpause';
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const gone = nodes.find((n) => n.container.state === 'absent');
+  const gone = nodes.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const asleep = nodes.filter((n) => n.container.state === (how === 'start' ? 'exited' : 'paused'));
+  const asleep = nodes.filter((n) => n.container?.state === (how === 'start' ? 'exited' : 'paused'));
   if (asleep.length === 0) return noRepair(text('None of these nodes is stopped.'));
   const demotions = asleep.flatMap((node) => (outdated.includes(node.id) && demotion(node, snapshot)) || []);
   const busy = demotions.length > 0 ? failingOver(snapshot) : undefined;
@@ -45,13 +45,17 @@ export function planRebuild(repair: Repair, snapshot: TopologySnapshot): Planned
   const nodes = startableNodes(snapshot);
   const [first] = nodes;
   if (!missing || !first) return noRepair(text('This problem no longer exists.'));
+  const containers = [
+    ...nodes.flatMap(({ container }) => container?.name ?? []),
+    ...missing.nodes.map(({ remains }) => remains.containerName),
+  ];
   const shown = [
     ...(missing.network ? [`docker network create ${name}`] : []),
     ...(missing.holder ? [`docker create --name ${holderName(name)} …`] : []),
     ...missing.nodes.map(
-      ({ container }) => `docker create --name ${container.name} --volume ${container.volumeName}:/data …`,
+      ({ remains }) => `docker create --name ${remains.containerName} --volume ${remains.volumeName}:/data …`,
     ),
-    `docker start ${nodes.map(({ container }) => container.name).join(' ')}`,
+    `docker start ${containers.join(' ')}`,
   ];
   return plan(repair, [{ kind: 'rebuild', what: text('Rebuilding {0}', name), node: nodeRef(first), shown }]);
 }

@@ -31,7 +31,7 @@ const shortImage = (image: string): string =>
   image.replace(/^(docker\.io\/|localhost\/)?(library\/)?/, '').replace(/:latest$/, '');
 
 export const needsImage = ({ container }: NodeSnapshot, { image }: NodeChange): boolean =>
-  image !== undefined && shortImage(container.image) !== shortImage(image);
+  image !== undefined && container !== undefined && shortImage(container.image) !== shortImage(image);
 
 export const isDataNode = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';
 
@@ -40,7 +40,7 @@ export const pendingNodes = ({ nodes }: TopologySnapshot, change: NodeChange): N
   nodes.filter((node) => needsImage(node, change) || (change.config !== undefined && isDataNode(node)));
 
 export const stoppedNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ container }) => container.state === 'exited');
+  nodes.filter(({ container }) => container?.state === 'exited');
 
 export const loneMasters = (topology: TopologySnapshot): NodeSnapshot[] =>
   topologyStructure(topology).shards.flatMap(({ master, replicas }) =>
@@ -79,7 +79,7 @@ export function unsettled(topology: TopologySnapshot, pending: ReadonlySet<strin
   for (const node of [...topology.nodes.filter((one) => !observedRole(one)), ...topology.nodes]) {
     const { name, answer, container } = node;
     if (answer.kind === 'unreachable') return `${name}: ${answer.cause}`;
-    if (!observedRole(node)) return `${name}: ${container.status}`;
+    if (!observedRole(node)) return `${name}: ${container?.status}`;
     if (answer.kind !== 'data') continue;
     const { replication, cluster, server } = answer;
     if (server.loading) return `${name}: loading:1`;

@@ -7,7 +7,7 @@ import { openSlots, slotOwners } from '../slots/slot-owners';
 import type { IntendedRole, TopologySnapshot } from '../snapshot';
 import { defaultSpec, type SentinelSpec, type Spec } from '../spec';
 import { type Text, text } from '../text';
-import { observedRole } from '../topology';
+import { hostOf, observedRole } from '../topology';
 import { quorumRemarks } from './sizes';
 
 export type AdditionRequest =
@@ -178,7 +178,7 @@ function masterFor(
   const found = nodes.find((n) =>
     request.kind === 'replica' ? n.id === request.of : observedRole(n) === 'master',
   );
-  return found && { name: found.name, address: found.container.ip, port: found.port };
+  return found && { name: found.name, address: hostOf(found), port: found.port };
 }
 
 function meeting(
@@ -274,7 +274,7 @@ function newPlaces(
   const present = nodes.map((node) => ({
     role: ('answer' in node && observedRole(node)) || node.intended,
     shard: node.shard,
-    machine: node.container.machine,
+    machine: node.container?.machine,
   }));
   return placeNodes(places, allocation.machines, present);
 }
@@ -307,7 +307,7 @@ export function planAddition(
   if (why) return { kind: 'cannot', why };
   const places = newPlaces(snapshot, request, allocation);
   const spec = snapshot.spec && specAfter(snapshot.spec, request, allocation.ports[0] ?? 0);
-  const network = snapshot.nodes.find((n) => n.container.networkName)?.container.networkName;
+  const network = snapshot.nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (!spec || network === undefined)
     return { kind: 'cannot', why: text('{0} is incomplete', snapshot.name) };
   return {

@@ -8,7 +8,16 @@ import { openSlots } from '../slots/slot-owners';
 import { countSlots, formatSlots, type SlotRange } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { observedRole, ownSlots, type Shard, selfPeer, topologyStructure, votingMasters } from '../topology';
+import {
+  containerOf,
+  hostOf,
+  observedRole,
+  ownSlots,
+  type Shard,
+  selfPeer,
+  topologyStructure,
+  votingMasters,
+} from '../topology';
 import { lastCopyLoss } from './last-copy';
 import { majorityOf, quorumRemarks } from './sizes';
 
@@ -142,7 +151,7 @@ function departure(
 ): RemovalPlan {
   const ending = leavers.map((l) => ({ what: text('{0} is stopped', l.name), node: l.name, commands: [] }));
   const erasing = leavers.map((l) => ({
-    what: text('Container {0} and its volume are removed, with the data in it', l.container.name),
+    what: text('Container {0} and its volume are removed, with the data in it', containerOf(l).name),
     node: l.name,
     commands: [],
   }));
@@ -224,7 +233,7 @@ export const isListedAt = (node: Place, listed: Place): boolean =>
 function slotsByHearsay({ nodes }: TopologySnapshot, node: NodeSnapshot): readonly SlotRange[] {
   for (const { answer } of nodes) {
     const peers = answer.kind === 'data' ? (answer.cluster?.peers ?? []) : [];
-    const place = { ip: node.container.ip, port: node.port };
+    const place = { ip: hostOf(node), port: node.port };
     const said = peers.find((p) => isListedAt(place, p) && p.slots.length > 0);
     if (said) return said.slots;
   }

@@ -1,6 +1,6 @@
 import { isBeingWired } from '../exercise/progress';
 import { type SlotRange, slotsWithout, uniteSlots } from '../slots/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { describeRoles } from '../spec-summary';
 import { text } from '../text';
 import {
@@ -52,7 +52,10 @@ export class ChangeDetector {
     return nodeIds.flatMap((id) => {
       const node = snapshot.nodes.find((n) => n.id === id);
       return node
-        ? [...this.#seeMachine(node, snapshot, at), ...this.#seeNode(node, snapshot, at, isDown)]
+        ? [
+            ...this.#seeMachine(node.container ?? {}, snapshot, at),
+            ...this.#seeNode(node, snapshot, at, isDown),
+          ]
         : [];
     });
   }
@@ -65,7 +68,7 @@ export class ChangeDetector {
 
   /** What happens to a machine happens to all of its nodes. Their own events become steps of this one. */
   #seeMachine(
-    { container: { machine, machineIsAway = false } }: NodeSnapshot,
+    { machine, machineIsAway = false }: Partial<ContainerFacts>,
     { nodes }: TopologySnapshot,
     at: number,
   ): TimelineEvent[] {
@@ -73,7 +76,7 @@ export class ChangeDetector {
     const wasAway = this.#away.get(machine) ?? machineIsAway;
     this.#away.set(machine, machineIsAway);
     if (wasAway === machineIsAway) return [];
-    const there = nodes.filter(({ container }) => container.machine === machine);
+    const there = nodes.filter(({ container }) => container?.machine === machine);
     const event = {
       at,
       kind: 'engine',
@@ -125,7 +128,7 @@ export class ChangeDetector {
     }
     // The engine reports both a container that stops and one that is disconnected from its network.
     const isKnown =
-      answer.kind === 'notRunning' || node.container.cutOffFrom !== undefined || isDown(node.id);
+      answer.kind === 'notRunning' || node.container?.cutOffFrom !== undefined || isDown(node.id);
     if (answer.kind === 'unreachable' && before.reach === 'answers' && !isKnown) {
       this.#nodes.set(node.id, { ...before, answer, reach: 'silent' });
       return [this.#silent(change, answer.cause, answer.reason === 'loading')];

@@ -10,6 +10,7 @@ import type {
 } from '../../domain/snapshot';
 import type { Shape } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import { type Group, groupServers, type MissingPeer } from './group-servers';
 import { identify, type TopologyIdentity } from './identity';
 import { idsIn, kindOfAnswer, publishedPort, type ServerRecord } from './peer-references';
@@ -35,7 +36,7 @@ export function discoveredTopology(
   const roles = assignRoles(group, [...members, ...missing]);
   const nodes = [
     ...members.map((server) => memberNode(server, group, id, context)),
-    ...missing.map((peer) => ghostNode(peer, id, context)),
+    ...missing.map((peer) => outsideNode(peer, id)),
   ].map((node, index) => {
     const { role, shard } = roles[index] ?? { role: 'replica', shard: 0 };
     return { ...node, intended: role, shard, index };
@@ -103,8 +104,8 @@ function answerOf(
 }
 
 /** Whether a node's server is asked at all. One that nobody else can reach is not, although it would answer us. */
-export const isAsked = ({ state, cutOffFrom, machineIsAway }: ContainerFacts): boolean =>
-  state === 'running' && cutOffFrom === undefined && !machineIsAway;
+export const isAsked = (container: ContainerFacts | undefined): boolean =>
+  container?.state === 'running' && container.cutOffFrom === undefined && !container.machineIsAway;
 
 /** The answer of a node that is not asked; undefined if it is. @param now ms since 1970 */
 export function unaskedAnswer(
@@ -139,23 +140,10 @@ export function ownViews(answer: Answer, monitors: readonly string[] | undefined
 }
 
 /** A node that others mention but that has no container here. It is shown, but no actions are available. */
-function ghostNode(peer: MissingPeer, topology: string, { previous, now }: SnapshotContext): Unseated {
+function outsideNode(peer: MissingPeer, topology: string): Unseated {
   const name = ghostName(peer);
-  const id = `${topology}/${name}`;
-  const before = previous?.nodes.find((n) => n.id === id)?.answer;
-  const container: ContainerFacts = {
-    id: '',
-    name,
-    image: '',
-    state: 'absent',
-    status: '',
-    ip: peer.ip,
-    publishedPort: undefined,
-    networkName: undefined,
-    volumeName: undefined,
-  };
-  const answer = unaskedAnswer(container, before, now) ?? { kind: 'pending' };
-  return { id, name, port: peer.port, container, answer };
+  const answer: Answer = { kind: 'notAsked', reason: 'elsewhere' };
+  return { id: `${topology}/${name}`, name, host: peer.ip, port: peer.port, answer };
 }
 
 /** A node's role and shard in a discovered topology. No plan exists, so they are derived from the nodes' answers. */
@@ -234,7 +222,7 @@ export function discoveredTopologies(
 }
 
 function ourServers({ rows, ours }: DiscoveryInput): ServerRecord[] {
-  const nodes = new Map(ours.flatMap((t) => t.nodes).map((n) => [n.container.id, n]));
+  const nodes = new Map(ours.flatMap((t) => t.nodes).map((n) => [containerOf(n).id, n]));
   return rows.flatMap((row): ServerRecord[] => {
     const node = nodes.get(row.facts.id);
     if (!node) return [];

@@ -183,7 +183,7 @@ export class Discovery {
 
   /** Transfers a login to a recreated container with the same data. */
   copyLogin({ container, port }: ServerPlace, newContainerId: string): Promise<void> {
-    const made = { port, container: { ...container, id: newContainerId } };
+    const made = { port, container: container && { ...container, id: newContainerId } };
     return this.#logins.copy(connectionKey({ port, container }), connectionKey(made));
   }
 
@@ -217,7 +217,7 @@ export class Discovery {
   }
 
   #serverAt({ container, port }: ServerPlace): DiscoveredServer | undefined {
-    return this.#cases.get(container.id)?.servers.get(port);
+    return container && this.#cases.get(container.id)?.servers.get(port);
   }
 }
 
@@ -272,8 +272,11 @@ function referencedPorts(
 ): number {
   const spoken = topologies.flatMap(({ nodes }) =>
     nodes
-      .filter(({ container }) => container.state === 'absent')
-      .map((stranger) => ({ stranger, homes: new Set(nodes.map(({ container }) => container.id)) })),
+      .filter(({ container }) => !container)
+      .map((stranger) => ({
+        stranger,
+        homes: new Set(nodes.flatMap(({ container }) => container?.id ?? [])),
+      })),
   );
   let told = 0;
   for (const one of spoken.length > 0 ? cases : []) {
@@ -291,9 +294,8 @@ function referencedPorts(
  */
 function isIn(
   { row }: DiscoveredContainer,
-  { container }: NodeSnapshot,
+  { host: ip = '' }: NodeSnapshot,
   homes: ReadonlySet<string>,
 ): boolean {
-  const ip = container.ip ?? '';
   return isLocalhost(ip) ? homes.has(row.facts.id) : row.addresses.some((address) => address.ip === ip);
 }

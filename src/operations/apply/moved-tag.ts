@@ -1,6 +1,7 @@
 import { isDataNode } from '../../domain/restart/restart-plan';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { imageIdOf, runningImage } from '../running-image';
 
@@ -15,7 +16,7 @@ export async function movedTag(
   const engine = await monitor.connect();
   const [meant, running] = [
     await imageIdOf(engine, image),
-    await imageIdOf(engine, await runningImage(engine, node.container.id)),
+    await imageIdOf(engine, await runningImage(engine, containerOf(node).id)),
   ];
   return meant === undefined || meant === running
     ? []

@@ -190,7 +190,7 @@ async function remove(
 }
 
 const volumesOf = (nodes: readonly NodeSnapshot[]): string[] =>
-  nodes.flatMap(({ container }) => container.volumeName ?? []);
+  nodes.flatMap(({ container }) => container?.volumeName ?? []);
 
 /** Reports each tenth of a migration as a step. @returns its remarks */
 async function migrating(

@@ -6,6 +6,7 @@ import { isDataNode } from '../../domain/restart/restart-plan';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
@@ -33,7 +34,7 @@ export async function trySettings(
   const { signal } = operation;
   const engine = await monitor.connect();
   const staysTheSame = spec.image === topology.spec?.image && topology.unfinishedChange?.image === undefined;
-  const image = staysTheSame ? await runningImage(engine, node.container.id, signal) : spec.image;
+  const image = staysTheSame ? await runningImage(engine, containerOf(node).id, signal) : spec.image;
   await fetchImage(engine, image, operation);
   operation.step(text('Trying the settings on a temporary server'));
   const server = await serverVersionOf(engine, image, signal);

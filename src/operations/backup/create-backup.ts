@@ -21,6 +21,7 @@ import { formatBytes } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { explained, ownConnection } from '../node-handle';
 import { withVolume } from './backup-volume';
@@ -132,9 +133,9 @@ async function copyDumpFiles(
       // The user may be saving one right now.
       await Promise.all(savers.map((saving) => idle(saving, operation.signal)));
       kept = await Promise.all(
-        masters.map(async ({ container }, i) => {
+        masters.map(async (master, i) => {
           const path = `${files[i]?.folder}/${files[i]?.file}`;
-          return (await readBeginning(engine, container.id, path, operation.signal)) !== undefined;
+          return (await readBeginning(engine, containerOf(master).id, path, operation.signal)) !== undefined;
         }),
       );
     }
@@ -156,7 +157,7 @@ async function copyDumpFiles(
       operation.signal,
       async (helperId) => {
         for (const [i, master] of masters.entries()) {
-          const [saving, file, from] = [savers[i], files[i], master.container.id];
+          const [saving, file, from] = [savers[i], files[i], containerOf(master).id];
           if (!saving || !file) continue;
           const path = `${file.folder}/${file.file}`;
           const bytes = await fileSize(engine, from, path, operation.signal);
@@ -182,9 +183,9 @@ async function copyDumpFiles(
     return shards;
   } finally {
     await Promise.all(
-      masters.map(async ({ container }, i) => {
+      masters.map(async (master, i) => {
         const [saving, file] = [savers[i], files[i]];
-        if (saving && file && !kept[i]) await tidy(engine, container.id, saving, file, monitor.log);
+        if (saving && file && !kept[i]) await tidy(engine, containerOf(master).id, saving, file, monitor.log);
       }),
     );
     for (const { connection } of savers) connection.close();

@@ -88,5 +88,5 @@ export function imageOf(
   const sorted = masters.toSorted((a, b) =>
     releaseOf(a).localeCompare(releaseOf(b), 'en', { numeric: true }),
   );
-  return runningImage(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container.id ?? '');
+  return runningImage(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container?.id ?? '');
 }

@@ -3,12 +3,14 @@
  * deletes it, and no command returns all of it, but it is in every snapshot. So the masters load a snapshot without
  * keys, which suits any layout, before the keys are copied.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { putFiles } from '../../docker/files';
 import { ownerOfFolder } from '../../docker/images';
 import { Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
@@ -145,7 +147,7 @@ async function loadSnapshot(
   { signal, proveLock }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const { id } = master.node.container;
+  const { id } = containerOf(master.node);
   const { folder, file } = await dumpFileOf(master);
   const owner = await ownerOfFolder(engine, id, folder, signal);
   const hasAof = (await infoOf(master, 'persistence')).get('aof_enabled') === '1';

@@ -2,7 +2,7 @@ import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { containerRoomProblem, type Memory, roomProblem } from '../../domain/room';
 import type { Text } from '../../domain/text';
-import { masterOf } from '../../domain/topology';
+import { hasContainer, masterOf } from '../../domain/topology';
 import { readMemory } from '../read-memory';
 import { runIn, scanKeys, sum } from './keyspace';
 import type { LoadedServer } from './loaded-server';
@@ -43,7 +43,7 @@ async function roomCheck(
   const flushed = { ...memory, used: Math.max(0, memory.used - memory.data) };
   const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
   const containers = await Promise.all(
-    [master.node, ...replicas].map(async ({ name, container }) => ({
+    [master.node, ...replicas].filter(hasContainer).map(async ({ name, container }) => ({
       name,
       limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
     })),

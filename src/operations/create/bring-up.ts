@@ -7,6 +7,7 @@ import type { Secrets } from '../../domain/secrets';
 import type { TopologySnapshot, TopologyState } from '../../domain/snapshot';
 import { nodeCount, type Spec } from '../../domain/spec';
 import { render, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ofName } from '../../monitor/known-topologies';
 import { rebuild, startNodes } from '../lifecycle';
@@ -125,7 +126,7 @@ export async function finishTopology(
   }
   await startNodes(
     monitor,
-    before.nodes.filter((n) => n.container.state !== 'running').map((n) => n.id),
+    before.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id),
     operation,
   );
   const topology = monitor.store.get(topologyId);
@@ -145,10 +146,7 @@ export async function finishTopology(
     operation.step(text('Checking that it is ready'));
     assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
   }
-  await markComplete(
-    engine,
-    topology.nodes.map(({ container }) => container),
-  );
+  await markComplete(engine, topology.nodes.map(containerOf));
   await monitor.relist();
 }
 

@@ -28,6 +28,6 @@ export async function allocateSparePorts(
   }
   const ports = free.slice(0, count);
   // The holder is on the same machine as the existing nodes.
-  const machines = nodes.slice(0, 1).flatMap(({ container }) => container.machine ?? []);
+  const machines = nodes.slice(0, 1).flatMap(({ container }) => container?.machine ?? []);
   return { ports, addresses: ports.map(() => HOST_NAME), machines };
 }

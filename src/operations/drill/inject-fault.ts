@@ -18,6 +18,7 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { ServerSettings } from '../../domain/server-settings';
 import type { ContainerFacts, NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ServerError } from '../../redis/reply';
 import { dumpFileOf, hasSaved, idle, saveAgain, tidy, trySaving } from '../backup/consistent-save';
@@ -30,11 +31,12 @@ import { settleAll } from '../wait';
 /** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
 export async function recordOf(
   monitor: EngineMonitor,
-  { id: node, container: { id: container } }: NodeSnapshot,
+  target: NodeSnapshot,
   { fault, persistence, victim, neighbors, pausesInstead }: DrillPlan,
   keys: readonly string[],
   running: ServerSettings | undefined,
 ): Promise<DrillRecord> {
+  const [node, container] = [target.id, containerOf(target).id];
   const engine = await monitor.connect();
   const memory = fault === 'full' ? await memorySettings(monitor, victim) : undefined;
   const saving = fault === 'cannotSave' ? await saveSettings(monitor, victim, container) : undefined;
@@ -302,7 +304,7 @@ export async function endFault(
   const { node, container, fault, persistence, memory, saving } = record;
   const engine = await monitor.connect();
   // A server that has stopped since has forgotten its script and what CONFIG SET told it.
-  const hasStopped = monitor.store.findNode(node)?.node.container.state === 'exited';
+  const hasStopped = monitor.store.findNode(node)?.node.container?.state === 'exited';
   switch (fault) {
     case 'freeze':
     case 'machine':

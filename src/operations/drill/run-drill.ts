@@ -20,7 +20,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import { keyInSlots } from '../../domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { observedRole, ownSlots } from '../../domain/topology';
+import { containerOf, observedRole, ownSlots } from '../../domain/topology';
 import { topologyHealth } from '../../domain/topology-health';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -61,7 +61,7 @@ export async function planPossibleDrill(
   if (!('steps' in plan))
     throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan));
   if (fault === 'kill' || fault === 'restart')
-    assertOutlivesStop(await inspectContainer(await monitor.connect(), node.container.id));
+    assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
   return plan;
 }
 
@@ -94,7 +94,7 @@ export async function drill(
   const running = forgets ? await settingsOf(monitor, node) : undefined;
   const remarks = [...plan.remarks];
   const record = await recordOf(monitor, node, plan, clients.keys, running);
-  const held = await holdRecord(engine, topologyId, node.container.image, record);
+  const held = await holdRecord(engine, topologyId, containerOf(node).image, record);
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
   const watcher = `drill:${topologyId}`;
   monitor.attention(watcher, topologyId);

@@ -29,7 +29,7 @@ export async function undoInterruptedDrill(
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
   const remarks: Text[] = [];
   // Whoever removed or recreated the container has undone the fault.
-  if (node?.container.id === drill.container) {
+  if (node?.container?.id === drill.container) {
     const doing = text('Restoring {0} after an interrupted failure drill', node.name);
     operation.step(doing);
     await endFault(monitor, drill, operation).catch((error: unknown) => {
@@ -59,7 +59,7 @@ async function deleteKeys(
   operation: OperationContext,
 ): Promise<boolean> {
   await monitor.relist();
-  if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container.state === 'running'))
+  if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running'))
     return false;
   try {
     for (const prefix of keys) await removeWhenPossible(monitor, topologyId, prefix, operation);

@@ -5,6 +5,7 @@ import { errorMessage } from '../../domain/failure';
 import { parseInfo } from '../../domain/parse/info';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NotYet, waitUntil } from '../wait';
@@ -48,7 +49,8 @@ export async function hasMoreThanFile(
 }
 
 /** The newest part of a node's append-only file. Undefined if there is none, as before Redis 7. */
-async function lastWrites(engine: Engine, { container: { id } }: NodeSnapshot): Promise<Buffer | undefined> {
+async function lastWrites(engine: Engine, node: NodeSnapshot): Promise<Buffer | undefined> {
+  const { id } = containerOf(node);
   const { appendOnlyManifest: manifest } = await readStartup(engine, id);
   const parts = (await readFile(engine, id, manifest))?.toString() ?? '';
   const newest = [...parts.matchAll(/^file "?([^\s"]+)"? seq \d+ type i\b/gm)].at(-1)?.[1];

@@ -12,7 +12,7 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Persistence } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
-import { keysOf, masterOf, observedRole, topologyStructure } from '../../domain/topology';
+import { containerOf, isUp, keysOf, masterOf, observedRole, topologyStructure } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -58,7 +58,7 @@ export async function promoteBeforeStart(
       const now = monitor.store.findNode(nodeId);
       const silent = now && silentHolder(now);
       // A paused node will not respond by itself, while a running one may still be loading its data.
-      if (silent?.container.state === 'paused')
+      if (silent?.container?.state === 'paused')
         throw new Failure(refused, {
           why: `${silent.name}: ${silent.container.status}`,
           next: text('Unpause {0} first.', silent.name),
@@ -147,10 +147,10 @@ export async function lossByRestarting(
   nodes: readonly NodeSnapshot[],
 ): Promise<{ readonly warnings: Text[]; readonly nodeIds: string[] }> {
   const loss = await lossInShards(monitor, nodes, (family) => family.length === 1);
-  const containers = new Set([...loss.holders, ...loss.silent].map(({ container }) => container.id));
+  const containers = new Set([...loss.holders, ...loss.silent].map(({ container }) => container?.id));
   return {
     warnings: describeLoss(loss),
-    nodeIds: nodes.filter(({ container }) => containers.has(container.id)).map(({ id }) => id),
+    nodeIds: nodes.filter(({ container }) => containers.has(container?.id)).map(({ id }) => id),
   };
 }
 
@@ -167,8 +167,8 @@ async function lossInShards(
   nodes: readonly NodeSnapshot[],
   counts: (family: readonly NodeSnapshot[]) => boolean,
 ): Promise<Loss> {
-  const containers = new Set(nodes.map(({ container }) => container.id));
-  const stops = ({ container }: NodeSnapshot) => containers.has(container.id);
+  const containers = new Set(nodes.map(({ container }) => container?.id));
+  const stops = ({ container }: NodeSnapshot) => containers.has(container?.id);
   const [holders, silent]: [NodeSnapshot[], NodeSnapshot[]] = [[], []];
   for (const { id } of monitor.store.topologies.filter(({ nodes }) => nodes.some(stops))) {
     const topology = await monitor.askAll(id);
@@ -205,7 +205,7 @@ const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) =
 export async function saveRoleBeforeStop(monitor: EngineMonitor, nodeId: string): Promise<void> {
   const { node, topology } = monitor.store.findNode(nodeId) ?? {};
   if (topology?.shape !== 'replication' || topology.origin === 'discovered') return;
-  if (node?.container.state !== 'running') return;
+  if (node?.container?.state !== 'running') return;
   const { follows } = await readStartup(await monitor.connect(), node.container.id);
   try {
     const connection = await monitor.connectionTo(nodeId);
@@ -230,7 +230,7 @@ export async function secondMaster(monitor: EngineMonitor, nodeId: string): Prom
   if (topology?.shape !== 'replication' || !node || !isStopped({ node, topology })) return undefined;
   const master = (await monitor.askAll(topology.id))?.nodes.find((n) => observedRole(n) === 'master');
   if (!master) return undefined;
-  const { follows } = await readStartup(await monitor.connect(), node.container.id);
+  const { follows } = await readStartup(await monitor.connect(), containerOf(node).id);
   return follows
     ? undefined
     : text(
@@ -257,10 +257,10 @@ async function notTheLast(
       await monitor.askAll(topology.id);
       const now = monitor.store.findNode(id);
       if (!now || persistence !== 'none' || !mayHaveTheOnlyCopy(now)) return now;
-      if (now.node.container.state === 'paused')
+      if (now.node.container?.state === 'paused')
         throw new Failure(refused, { next: text('The container is paused. Unpause it first.') });
       if (isSilent(now.node)) return new NotYet(`${name} does not respond, and no other node has data`);
-      if (others(now).some(({ container }) => container.state === 'running'))
+      if (others(now).some(({ container }) => container?.state === 'running'))
         return new NotYet('no other node has copied it yet');
       throw new Failure(refused, { next: text('Start the other nodes and wait until they are in sync.') });
     },
@@ -291,9 +291,9 @@ async function willFollow(
 
 /** Whether a node's container was created again around its volume, and has not run yet. */
 const isRebuilt = ({ node, topology }: Found): boolean =>
-  node.container.state === 'created' && topology.state === 'complete';
+  node.container?.state === 'created' && topology.state === 'complete';
 
-const isStopped = (found: Found): boolean => found.node.container.state === 'exited' || isRebuilt(found);
+const isStopped = (found: Found): boolean => found.node.container?.state === 'exited' || isRebuilt(found);
 
 /** Whether a replica has become master, and has data. A node that had no container could not be told so. */
 function missedFailover(found: Found): boolean {
@@ -320,8 +320,6 @@ export async function needPromotionFirst(monitor: EngineMonitor, nodes: readonly
   );
   return ahead.length > 0;
 }
-
-const isUp = ({ container: { state } }: NodeSnapshot): boolean => state === 'running' || state === 'paused';
 
 /** Whether a node may have data in memory but does not tell. */
 const isSilent = (node: NodeSnapshot): boolean => isUp(node) && node.answer.kind !== 'data';
@@ -377,7 +375,7 @@ async function wouldComeBackWithLess(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (persistence === 'none') return true;
-  if (/^Exited \(0\)/.test(found.node.container.status)) return false;
+  if (/^Exited \(0\)/.test(containerOf(found.node).status)) return false;
   if (persistence === 'rdb') return true;
   await monitor.askAll(found.topology.id);
   const now = monitor.store.findNode(found.node.id);

@@ -4,6 +4,7 @@ import { Failure } from '../../domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { snapshotField } from '../../domain/snapshot-fields';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 
@@ -68,11 +69,11 @@ const isData = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';
 const isDown = ({ nodes }: TopologySnapshot): boolean =>
   nodes
     .filter(isData)
-    .every(({ container }) => container.state === 'exited' || container.state === 'created');
+    .every(({ container }) => container?.state === 'exited' || container?.state === 'created');
 
 /** Empty if it starts with its append-only file. */
 async function positionOf(engine: Engine, node: NodeSnapshot): Promise<Stopped[]> {
-  const { id } = node.container;
+  const { id } = containerOf(node);
   const { persistence, snapshotFile, clusterFile, follows } = await readStartup(engine, id);
   if (persistence === 'aof') return [];
   const snapshot = await readBeginning(engine, id, snapshotFile);
@@ -81,7 +82,7 @@ async function positionOf(engine: Engine, node: NodeSnapshot): Promise<Stopped[]
   const isMaster = peers ? flags.includes('master') : follows === undefined;
   const shard = peers ? (isMaster ? ownId : masterId) : String(follows?.port ?? node.port);
   const savedAt = snapshot && Number(snapshotField(snapshot, 'ctime'));
-  const mayBeOutdated = persistence === 'rdb' && !/^Exited \(0\)/.test(node.container.status);
+  const mayBeOutdated = persistence === 'rdb' && !/^Exited \(0\)/.test(containerOf(node).status);
   return [
     { node, isMaster, shard, savedAt, mayBeOutdated, position: snapshot && snapshotPosition(snapshot) },
   ];

@@ -15,7 +15,7 @@ import { monitoredName } from '../../domain/node-health';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { masterOf, observedRole } from '../../domain/topology';
+import { containerOf, masterOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { connectNodes, explained, type FailoverNode, roleOf } from '../node-handle';
@@ -78,7 +78,7 @@ async function carryOut(
       text('Killing {0}, which is not responding: it might come back as a second master', fenced.name),
     );
     await operation.proveLock?.();
-    await killContainer(engine, fenced.container.id, 'SIGKILL');
+    await killContainer(engine, containerOf(fenced).id, 'SIGKILL');
   }
   // Done before there is a new master: if this process dies now, none of the old ones comes back as a second master.
   const rejoining = method === 'promote' ? await rejoin(monitor, topology, promotion, steps) : undefined;
@@ -162,7 +162,7 @@ async function rejoin(
     for (const ref of untold)
       steps.note(text('{0} may come back as a second master: turn it into a replica then', ref.name));
     const ended = untold.some((ref) => ref.id === fenced?.id) ? undefined : fenced && nodeByRef(now, fenced);
-    if (ended) await startServer(await monitor.connect(), ended.container.id);
+    if (ended) await startServer(await monitor.connect(), containerOf(ended).id);
     return untold;
   };
   return { undo, bringBack };

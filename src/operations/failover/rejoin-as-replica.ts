@@ -33,7 +33,7 @@ export async function rejoinAsReplicas(
   const engine = await monitor.connect();
   for (const ref of absent) {
     const node = topology.nodes.find((n) => n.id === ref.id);
-    const stopped = node?.container.state === 'exited' || node?.container.state === 'created';
+    const stopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
     try {
       const restore = node && stopped && (await rewrite(engine, node.container.id, master));
       if (restore) {

@@ -6,7 +6,7 @@ import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { eachSlot } from '../../domain/slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { selfPeer } from '../../domain/topology';
+import { hostOf, selfPeer } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NodeConnection } from '../../redis/connection';
 import type { Target } from '../../redis/dial';
@@ -92,7 +92,7 @@ export class MigrationNodes {
       id: nodeId,
       name: node.name,
       clusterId: self.id,
-      address: node.container.ip ?? self.ip,
+      address: hostOf(node) ?? self.ip,
       port: node.port,
     };
     const migrationNode = migrationNodeAt(place, target, replicatesSlots(node));

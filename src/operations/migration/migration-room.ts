@@ -14,7 +14,7 @@ import {
 } from '../../domain/room';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { masterOf } from '../../domain/topology';
+import { hasContainer, masterOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { memoryAfterEviction, readMemory } from '../read-memory';
 import { settleAll } from '../wait';
@@ -135,7 +135,7 @@ export class MigrationRoom {
     const engine = await this.#monitor.connect();
     const shard = this.#topology.nodes.filter((n) => n.id === id || masterOf(n, this.#topology)?.id === id);
     const containers = await settleAll(
-      shard.map(async ({ name, container }) => ({
+      shard.filter(hasContainer).map(async ({ name, container }) => ({
         name,
         limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
       })),

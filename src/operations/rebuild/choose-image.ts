@@ -4,6 +4,7 @@ import { NEWEST_REDIS, OFFICIAL_IMAGES } from '../../domain/official-images';
 import type { OperationContext } from '../../domain/operation-context';
 import type { ServerVersion } from '../../domain/server-version';
 import type { TopologySnapshot } from '../../domain/snapshot';
+import { containerOf } from '../../domain/topology';
 import { fetchImage, serverVersionOf } from '../create/inspect-image';
 import { runningImage } from '../running-image';
 import type { LeftNode } from './left-nodes';
@@ -13,8 +14,8 @@ export async function knownImages(
   engine: Engine,
   { nodes, unfinishedChange, spec }: TopologySnapshot,
 ): Promise<string[]> {
-  const reached = nodes.filter(({ container }) => !container.machineIsAway);
-  const running = await Promise.all(reached.map(({ container }) => runningImage(engine, container.id)));
+  const reached = nodes.filter(({ container }) => !container?.machineIsAway);
+  const running = await Promise.all(reached.map((node) => runningImage(engine, containerOf(node).id)));
   const described = running.length > 0 ? [] : [spec?.image];
   return [...new Set([...running, unfinishedChange?.image, ...described])].flatMap((image) => image || []);
 }

@@ -5,6 +5,7 @@ import { NODE_CERTIFICATE } from '../../domain/create/tls';
 import { Failure, failureSentence } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { issueCertificate } from '../tls/topology-certificates';
 
@@ -23,7 +24,7 @@ export async function coverAddresses(
   const engine = await monitor.connect();
   try {
     for (const node of topology.nodes) {
-      const { id, ip, state } = node.container;
+      const { id, ip, state } = containerOf(node);
       if (ip === undefined || (state !== 'created' && state !== 'exited')) continue;
       const certificate = await readFile(engine, id, `${DATA_DIR}/${NODE_CERTIFICATE}`, operation.signal);
       if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;

@@ -12,6 +12,7 @@ import { wasConnected } from '../../domain/rebuild/node-files';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { sharesNetwork } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { markComplete } from '../create/create-topology';
 import { fetchImage } from '../create/inspect-image';
@@ -105,8 +106,8 @@ async function readLeftNodes(
   operation: OperationContext,
 ): Promise<LeftNode[]> {
   const rows = await listTopologyVolumes(engine, operation.signal);
-  const volumes = (topology.missing?.nodes ?? []).flatMap(({ container }) =>
-    rows.flatMap((row) => (row.name === container.volumeName && readNodeVolume(row)) || []),
+  const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>
+    rows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
   );
   if (volumes.length === 0) return [];
   const image =
@@ -155,9 +156,6 @@ function demandFinished({ id, name, state, spec }: TopologySnapshot, left: reado
 async function markAll(monitor: EngineMonitor, id: string): Promise<void> {
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;
-  await markComplete(
-    await monitor.connect(),
-    nodes.map(({ container }) => container),
-  );
+  await markComplete(await monitor.connect(), nodes.map(containerOf));
   await monitor.relist();
 }

@@ -22,6 +22,7 @@ import type { RecreateStep } from '../../domain/repair/repair-plan';
 import { moveSentinelFile } from '../../domain/repair/sentinels';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
@@ -93,7 +94,7 @@ async function answeringReplacement(
   };
   const replacement = await replaceContainer(
     engine,
-    node.container.id,
+    containerOf(node).id,
     difference,
     async () => {
       await beforeStop?.();
@@ -129,8 +130,8 @@ async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId:
  * original failure is more important.
  */
 async function returned(monitor: EngineMonitor, topologyId: string, node: NodeSnapshot): Promise<void> {
-  if (node.container.state !== 'running') return;
-  await awaitServer(monitor, topologyId, node, node.container.id).catch((error: unknown) =>
+  if (node.container?.state !== 'running') return;
+  await awaitServer(monitor, topologyId, node, containerOf(node).id).catch((error: unknown) =>
     monitor.log.warn(`${node.name} after its return: ${errorMessage(error)}`),
   );
 }
@@ -166,7 +167,7 @@ export interface Changes {
 
 /** How the new container differs from the old one, and what is copied into it. */
 async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
-  const oldId = node.container.id;
+  const oldId = containerOf(node).id;
   const folder = node.evidence?.config?.dir || OWN_FOLDER;
   const copy = (newId: string, signal: AbortSignal) => copyFolder(engine, oldId, newId, folder, signal);
   // Newer official images declare no volume, so the data may be in the container itself and would be lost with it.
@@ -210,7 +211,7 @@ async function keepFile(
   path: string,
   signal: AbortSignal,
 ): Promise<void> {
-  if (evidence?.container?.mounts.some((m) => path.startsWith(`${m.destination}/`))) return;
+  if (!container || evidence?.container?.mounts.some((m) => path.startsWith(`${m.destination}/`))) return;
   const to = { container: newId, folder: posix.dirname(path) };
   await copyFile(engine, { container: container.id, path }, to, signal);
 }
@@ -220,10 +221,10 @@ async function keepFile(
  * volume.
  */
 async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string): Promise<Changes> {
-  const content = await readFile(engine, node.container.id, path);
+  const content = await readFile(engine, containerOf(node).id, path);
   if (!content)
     throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
-  const { Mounts } = await inspectContainer(engine, node.container.id);
+  const { Mounts } = await inspectContainer(engine, containerOf(node).id);
   const kept = (Mounts ?? []).some(
     (m) => m.Destination === OWN_FOLDER && (m.Type === 'bind' || !/^[0-9a-f]{64}$/.test(m.Name ?? '')),
   );
@@ -246,7 +247,8 @@ async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string)
 }
 
 /** The container id makes the name unique to this container. */
-const volumeName = ({ container }: NodeSnapshot) => `${container.name}-${shortContainerId(container.id)}`;
+const volumeName = (node: NodeSnapshot) =>
+  `${containerOf(node).name}-${shortContainerId(containerOf(node).id)}`;
 
 /** The server has to load its data, and a discovered container has to be discovered again. In ms. */
 const UP_MS = 90_000;
@@ -268,7 +270,7 @@ async function awaitServer(
       try {
         // Fails while the engine is away for a moment, which says nothing about the server.
         await monitor.relist();
-        const now = monitor.store.get(topologyId)?.nodes.find((n) => n.container.id === containerId);
+        const now = monitor.store.get(topologyId)?.nodes.find((n) => n.container?.id === containerId);
         if (!now) return new NotYet(`${node.name}: its new container is not listed`);
         const exit = await exitReport(await monitor.connect(), containerId);
         if (exit !== undefined) return new Failure(text('{0}: its server exited', node.name), { why: exit });

@@ -4,6 +4,7 @@ import { Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { restartNodes } from '../lifecycle';
 
@@ -15,11 +16,12 @@ export async function renewSentinelId(
   operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const file = await readPlainFile(engine, container.id, path, operation.signal);
+  const containerId = containerOf({ name, container }).id;
+  const file = await readPlainFile(engine, containerId, path, operation.signal);
   if (!file) throw new Failure(text('{0} no longer has a file {1}', name, path), { remedies: ['showLog'] });
   // Latin-1 preserves every byte: a password may not be valid UTF-8.
   const content = file.content.toString('latin1').replace(/^[ \t]*sentinel\s+myid\b.*$/gim, '');
   const edited = { ...file, path: posix.basename(path), content: Buffer.from(content, 'latin1') };
-  await putFiles(engine, container.id, posix.dirname(path), [edited], { signal: operation.signal });
+  await putFiles(engine, containerId, posix.dirname(path), [edited], { signal: operation.signal });
   await restartNodes(monitor, [id], operation);
 }

@@ -22,7 +22,7 @@ import {
 import { type KeyCounts, slotsToCount } from '../../domain/repair/settle-slots';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { findNodeByName, observedRole } from '../../domain/topology';
+import { containerOf, findNodeByName, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { needPromotionFirst } from '../failover/keep-newest-copy';
@@ -112,7 +112,8 @@ async function waitForCondition(
     const lacking = lacks(topology);
     if (lacking === undefined) return true;
     const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
-    const exit = silent && (await exitReport(await context.monitor.connect(), silent.container.id, signal));
+    const exit =
+      silent && (await exitReport(await context.monitor.connect(), containerOf(silent).id, signal));
     if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
     return new NotYet(lacking);
   };
@@ -305,6 +306,6 @@ async function joinNetwork(
 ): Promise<void> {
   const node = topology.nodes.find((n) => n.id === id);
   if (!node) throw new Failure(text('Node {0} no longer exists.', name));
-  await connectNetwork(await monitor.connect(), node.container.id, network, { address }, signal);
+  await connectNetwork(await monitor.connect(), containerOf(node).id, network, { address }, signal);
   await monitor.relist();
 }

@@ -13,7 +13,7 @@ import {
 } from '../../domain/server-settings';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { topologyStructure } from '../../domain/topology';
+import { containerOf, topologyStructure } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { describedSettings, handMadeSettings } from '../hand-made';
 import { applySettings, readSettings } from '../server-settings';
@@ -50,12 +50,12 @@ export async function planCarries(
   const carries: Carry[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master || !pending.has(master.id)) continue;
-    const { image } = master.container;
+    const { image } = containerOf(master);
     const wanted = await read(master);
     for (const replica of replicas) {
       const present = await read(replica);
       // Other versions have other defaults, and spell the same permissions differently.
-      const isAlike = replica.container.image === image;
+      const isAlike = replica.container?.image === image;
       const differing = differingSettings(wanted, present).filter(
         (name) => !isOwnSetting(name) && !keepsOwnValue(name, [wanted, present]) && !changing.includes(name),
       );

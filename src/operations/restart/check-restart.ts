@@ -20,7 +20,7 @@ import { TRIAL_DIR, trialConf } from '../../domain/restart/trial-config';
 import { isFullCache, type Memory } from '../../domain/room';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { topologyStructure, usesTls } from '../../domain/topology';
+import { containerOf, topologyStructure, usesTls } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
 import { LOADED_MS } from '../backup/loaded-server';
@@ -95,7 +95,7 @@ async function tryChange(
     const family = [master, ...replicas].filter(({ id }) => pending.has(id) && !returning.has(id));
     if (family.length > 0) notes.push(...(await rejectedWrites(monitor, master, replicas.length)));
     // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
-    for (const node of new Map(family.map((one) => [one.container.image, one])).values()) {
+    for (const node of new Map(family.map((one) => [containerOf(one).image, one])).values()) {
       const trial = trials.get(node.id);
       if (trial) results.push(await tryData(monitor, trial, master, operation));
     }
@@ -143,7 +143,7 @@ async function tryConfigurations(
   for (const node of pendingNodes(topology, change)) {
     const predecessor = await returnOf(engine, topology, node, change);
     if (predecessor) returning.add(node.id);
-    const image = change.image ?? (await runningImage(engine, node.container.id));
+    const image = change.image ?? (await runningImage(engine, containerOf(node).id));
     const files = predecessor ?? (await liveConfigOf(node));
     const config = await changedConfig(engine, topology.spec, node, files, change, predecessor?.image);
     const trial = { topology, node, image, config };
@@ -261,7 +261,7 @@ async function tryData(
     await idle(source, signal);
     await source.connection.run(['BGSAVE']);
     await written(source, signal);
-    const snapshot = { container: node.container.id, path: posix.join(dump.folder, dump.file) };
+    const snapshot = { container: containerOf(node).id, path: posix.join(dump.folder, dump.file) };
     return await withTrialServer(monitor, { ...trial, snapshot }, signal, async (server) => {
       const kept = (await loadedModules(server)).map(({ name }) => name);
       const gone = (await loadedModules(source)).filter(
@@ -280,7 +280,7 @@ async function tryData(
   } finally {
     // Another operation may need the file to take the node's data through a restart.
     await operation.proveLock?.();
-    await tidy(await monitor.connect(), node.container.id, source, dump, monitor.log);
+    await tidy(await monitor.connect(), containerOf(node).id, source, dump, monitor.log);
   }
 }
 
@@ -318,7 +318,7 @@ async function tryWayBack(
   operation: OperationContext,
 ): Promise<WayBack> {
   const engine = await monitor.connect();
-  const old = await runningImage(engine, node.container.id);
+  const old = await runningImage(engine, containerOf(node).id);
   operation.step(text('Trying the way back to {0}', old));
   await connection.run(['SAVE'], LOADED_MS);
   await connection.run(REWRITE, LOADED_MS);

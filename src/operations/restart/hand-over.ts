@@ -9,7 +9,7 @@ import { LockLost, type OperationContext } from '../../domain/operation-context'
 import { isDataNode } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { isAt, masterOf, observedRole } from '../../domain/topology';
+import { containerOf, isAt, masterOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { provePingsAnswered } from '../failover/answered-pings';
@@ -27,8 +27,8 @@ import { SETTLED_MS, staysAway } from './settled-topology';
  */
 const MARK = '.topology-handover';
 
-const mark = (engine: Engine, { container }: NodeSnapshot, content: string): Promise<void> =>
-  putFiles(engine, container.id, '/', [serverFile(MARK, content)]);
+const mark = (engine: Engine, node: NodeSnapshot, content: string): Promise<void> =>
+  putFiles(engine, containerOf(node).id, '/', [serverFile(MARK, content)]);
 
 /** The nodes whose failover was interrupted. A cluster finishes or abandons one by itself. @throws Failure */
 export async function interruptedMasters(
@@ -36,7 +36,7 @@ export async function interruptedMasters(
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot[]> {
   const nodes = topology.shape === 'cluster' ? [] : topology.nodes.filter(isDataNode);
-  const marks = await Promise.all(nodes.map(({ container }) => readFile(engine, container.id, `/${MARK}`)));
+  const marks = await Promise.all(nodes.map((node) => readFile(engine, containerOf(node).id, `/${MARK}`)));
   return nodes.filter((_, i) => marks[i]?.length);
 }
 

@@ -4,6 +4,7 @@ import { isDataNode } from '../../domain/restart/restart-plan';
 import { TRIAL_DIR, trialConf } from '../../domain/restart/trial-config';
 import { isOwnSetting } from '../../domain/server-settings';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { LOADED_MS } from '../backup/loaded-server';
 import { loadedModules } from '../backup/modules';
@@ -37,7 +38,7 @@ export function liveConfigReader(
     const modules = (await loadedModules({ name: node.name, connection }))
       .filter(({ load: [path] }) => path !== undefined && !files.conf.includes(path))
       .map(({ load }) => `loadmodule ${load.map(configWord).join(' ')}\n`);
-    const image = await runningImage(engine, node.container.id, signal);
+    const image = await runningImage(engine, containerOf(node).id, signal);
     const config = await changedConfig(
       engine,
       topology.spec,

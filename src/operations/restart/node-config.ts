@@ -15,6 +15,7 @@ import { withMastersShardIds } from '../../domain/shard-ids';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
 import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
@@ -56,7 +57,7 @@ export async function saveConfig(monitor: EngineMonitor, node: NodeSnapshot): Pr
 export async function readConfig(
   engine: Engine,
   node: NodeSnapshot,
-  containerId: string = node.container.id,
+  containerId: string = containerOf(node).id,
   folder: string = DATA_DIR,
 ): Promise<NodeConfig> {
   const read = async (name: string): Promise<string | undefined> =>
@@ -99,7 +100,7 @@ export async function changedConfig(
   { image, config }: NodeChange,
   writer?: string,
 ): Promise<NodeConfig> {
-  const from = writer ?? (await runningImage(engine, node.container.id));
+  const from = writer ?? (await runningImage(engine, containerOf(node).id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
   const adapted = forImage(
     conf,

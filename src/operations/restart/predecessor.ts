@@ -3,7 +3,7 @@ import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files';
 import { type NodeChange, needsImage } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { masterOf } from '../../domain/topology';
+import { containerOf, masterOf } from '../../domain/topology';
 import { imageIdOf } from '../running-image';
 import { serverFile } from './node-config';
 
@@ -39,10 +39,10 @@ export async function predecessorOf(
   node: NodeSnapshot,
 ): Promise<Predecessor | undefined> {
   const master = masterOf(node, topology);
-  const file = master && (await readFile(engine, node.container.id, `/${FILE}`));
+  const file = master && (await readFile(engine, containerOf(node).id, `/${FILE}`));
   if (!file?.length) return undefined;
   const found = schema.parse(JSON.parse(file.toString('latin1')));
-  if (found.master !== master?.container.id) return undefined;
+  if (found.master !== master?.container?.id) return undefined;
   return (await imageIdOf(engine, found.image)) === found.imageId
     ? found
     : { ...found, image: found.imageId };

@@ -2,6 +2,7 @@ import { readLogTail } from '../../docker/logs';
 import { Failure } from '../../domain/failure';
 import { MAX_LOG_LINES, parseLog } from '../../domain/logs/parse-log';
 import type { NodeSnapshot } from '../../domain/snapshot';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { infoOf } from '../backup/keyspace';
 
@@ -31,7 +32,7 @@ export async function countRejected(monitor: EngineMonitor, { id, name }: NodeSn
 export async function lastRejected(
   monitor: EngineMonitor,
   node: NodeSnapshot,
-  containerId: string = node.container.id,
+  containerId: string = containerOf(node).id,
 ): Promise<string | undefined> {
   const count = await countRejected(monitor, node);
   const log = parseLog(await readLogTail(await monitor.connect(), containerId, MAX_LOG_LINES));

@@ -15,7 +15,7 @@ import { isDataNode, type NodeChange, needsImage } from '../../domain/restart/re
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { EMPTY_SNAPSHOT } from '../../domain/sync-snapshot';
 import { text } from '../../domain/text';
-import { masterOf } from '../../domain/topology';
+import { containerOf, masterOf } from '../../domain/topology';
 import { isDouble } from '../../monitor/discovery/discovery';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
@@ -72,7 +72,7 @@ export async function restartNode(
   options: RestartOptions,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const oldId = node.container.id;
+  const oldId = containerOf(node).id;
   const master = masterOf(node, topology);
   const server = async (): Promise<SavingMaster> => ({
     name: node.name,
@@ -126,7 +126,7 @@ export async function restartNode(
       if (earlier) await keepPredecessor(engine, newId, earlier);
       else if (isAhead && options.pending.has(node.id)) {
         const imageId = (await imageIdOf(engine, image)) ?? image;
-        await keepPredecessor(engine, newId, { ...before, image, imageId, master: master.container.id });
+        await keepPredecessor(engine, newId, { ...before, image, imageId, master: containerOf(master).id });
       }
       await operation.proveLock?.();
       if (master && resyncs) await (await monitor.connectionTo(master.id)).run(['PING']);
@@ -147,7 +147,7 @@ export async function restartNode(
       next: text(
         'What it had is in the file {0} of the container {1}. Copy that out now with docker cp, and import it.',
         posix.join(dump.folder, dump.file),
-        node.container.name,
+        containerOf(node).name,
       ),
       remedies: ['showLog'],
     });
@@ -216,7 +216,7 @@ export async function settleContainers(
   for (const row of rows.filter((one) => !isDouble(one, rows))) {
     const { id } = row.facts;
     const name = nameBefore(row.facts.name, id);
-    const node = topology.nodes.find(({ container }) => container.id === id);
+    const node = topology.nodes.find(({ container }) => container?.id === id);
     if (name === undefined || !node) continue;
     const [before, after] = [
       await readFile(engine, id, `/${BEFORE}`),

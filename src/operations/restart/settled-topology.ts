@@ -14,7 +14,7 @@ const SYNCED_MS = 1_800_000;
 
 /** Whether waiting for a node is pointless. */
 export const staysAway = ({ container }: NodeSnapshot): boolean =>
-  container.state !== 'running' || container.cutOffFrom !== undefined;
+  container?.state !== 'running' || container?.cutOffFrom !== undefined;
 
 const isBusy = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data'

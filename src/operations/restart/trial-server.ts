@@ -12,7 +12,7 @@ import { configWord, shellWord } from '../../domain/quoting';
 import { TRIAL_DIR, trialConf, trialNodesConf } from '../../domain/restart/trial-config';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { usesTls } from '../../domain/topology';
+import { containerOf, usesTls } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { serverTarget } from '../../monitor/server-target';
 import { NodeConnection } from '../../redis/connection';
@@ -69,7 +69,7 @@ export async function withTrialServer<T>(
       path: `${folder.path}/${file.path}`,
     }));
     await putFiles(engine, id, '/', files, { folders: [folder], signal });
-    const tls = usesTls(topology) && { container: node.container.id, path: `${DATA_DIR}/${TLS_FOLDER}` };
+    const tls = usesTls(topology) && { container: containerOf(node).id, path: `${DATA_DIR}/${TLS_FOLDER}` };
     for (const from of [tls, snapshot])
       if (from) await copyFile(engine, from, { container: id, folder: TRIAL_DIR }, signal);
   };

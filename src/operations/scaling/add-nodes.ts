@@ -19,7 +19,7 @@ import { startupLines } from '../../domain/server-settings';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
-import { observedRole } from '../../domain/topology';
+import { containerOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { NodeConnection } from '../../redis/connection';
@@ -117,7 +117,7 @@ async function imageOfPeer(
   signal: AbortSignal,
 ): Promise<string> {
   if (!peer) return spec.image;
-  const image = await runningImage(engine, peer.container.id, signal);
+  const image = await runningImage(engine, containerOf(peer).id, signal);
   const id = await imageIdOf(engine, image, signal);
   return id === undefined || id === (await imageIdOf(engine, spec.image, signal)) ? spec.image : image;
 }
@@ -251,7 +251,7 @@ export async function removeAddition(
   const made = await madeBy(await monitor.connect(), addition);
   const members = monitor.store.get(topology.id)?.nodes ?? [];
   const member = members.find(({ container }) =>
-    made.some(({ containerId }) => containerId === container.id),
+    made.some(({ containerId }) => containerId === container?.id),
   );
   if (member)
     throw new Failure(text('{0} was fully added in the meantime', member.name), {

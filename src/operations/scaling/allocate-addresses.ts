@@ -10,6 +10,7 @@ import {
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { sharesNetwork } from '../../domain/spec';
 import { text } from '../../domain/text';
+import { hostOf } from '../../domain/topology';
 import { firstFreePort, highestPort } from '../create/create-topology';
 import { allocateSparePorts } from '../create/spare-ports';
 
@@ -54,11 +55,11 @@ async function freeAddresses(
   { name, nodes, joining = [] }: TopologySnapshot,
   count: number,
 ): Promise<string[]> {
-  const network = nodes.find((n) => n.container.networkName)?.container.networkName;
+  const network = nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (network === undefined) throw new Failure(text('{0} has no network', name));
   const { subnet, gateway, held } = await networkAddresses(engine, network);
   const address = hostAddresses(subnet, gateway);
-  const taken = new Set([...held, ...[...nodes, ...joining].map((n) => n.container.ip)]);
+  const taken = new Set([...held, ...[...nodes, ...joining].map((n) => hostOf(n))]);
   const found: string[] = [];
   try {
     for (let i = 0; found.length < count; i++) if (!taken.has(address(i))) found.push(address(i));

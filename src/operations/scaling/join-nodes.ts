@@ -44,7 +44,7 @@ export async function join(
       await waitForServer(node, operation.signal);
       const peers = present.filter((peer) => isData(peer) === isData(node));
       const master = modelMaster(topology, of, node.shard);
-      const model = peers.find(({ containerId }) => containerId === master?.container.id) ?? peers[0];
+      const model = peers.find(({ containerId }) => containerId === master?.container?.id) ?? peers[0];
       if (!model) return [];
       const remarks = [...(await copySettings(model, node, peers)), ...(await otherVersion(model, node))];
       return node.role === 'master' && !slotsFollow
@@ -54,7 +54,7 @@ export async function join(
   );
   const remarks = copied.flat();
   if (spec.shape === 'cluster') {
-    const container = topology.nodes.find(({ id }) => id === of)?.container.id;
+    const container = topology.nodes.find(({ id }) => id === of)?.container?.id;
     const chosen = present.find(({ containerId }) => containerId === container);
     const masterOf = (r: NodeHandle) => chosen ?? masterFor(r, topology, [...present, ...added]);
     await joinCluster(present, added, masterOf, operation);
@@ -82,7 +82,7 @@ export async function join(
   operation.step(text('Checking that it is ready'));
   assertChecks(await checkTopology(spec, [...present, ...added], PROOF_MS, operation.signal));
   if (added.some(({ role }) => role === 'replica')) {
-    const followed = modelMaster(topology, of, added[0]?.shard)?.container.id;
+    const followed = modelMaster(topology, of, added[0]?.shard)?.container?.id;
     const master = added.some(({ role }) => role === 'master')
       ? []
       : present.filter(({ containerId }) => containerId === followed);
@@ -118,7 +118,7 @@ function masterFor(
   // then the one that was created as master.
   const kin = topology.nodes.find((n) => n.shard === replica.shard && observedRole(n) === 'master');
   const found =
-    masters.find((m) => m.containerId === kin?.container.id) ??
+    masters.find((m) => m.containerId === kin?.container?.id) ??
     masters.find((m) => m.shard === replica.shard);
   if (!found) throw new Failure(text('The shard that {0} was created for has no master', replica.name));
   return found;

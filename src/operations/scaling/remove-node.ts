@@ -13,7 +13,7 @@ import { planRemoval, type RemovalPlan, type RemovalWay } from '../../domain/sca
 import { openSlots } from '../../domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { observedRole, ownSlots, topologyStructure } from '../../domain/topology';
+import { containerOf, observedRole, ownSlots, topologyStructure } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { isLoading } from '../../redis/reply';
@@ -220,7 +220,8 @@ async function depart(
   // both.
   const heirs = [...remaining.nodes]
     .sort((a, b) => a.index - b.index)
-    .flatMap(({ container }) => (container.machineIsAway ? [] : [container]));
+    .map(containerOf)
+    .filter(({ machineIsAway }) => !machineIsAway);
   const [heir] = heirs;
   if (heir) {
     const engine = await monitor.connect();
@@ -335,7 +336,7 @@ async function repointReplicas(
   const nodes = await nodeHandles(monitor, topology);
   const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
   const counts = replicaCounts(topology, (n) => !gone.has(n.id) && !moving.has(n.id));
-  const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container.machine;
+  const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
   for (const replica of plan.repointed) {
     const isNeighbor = (id: string) => Number(machineOf(id) === machineOf(replica.id));
     const [fewest] = [...counts].sort((a, b) => isNeighbor(a[0]) - isNeighbor(b[0]) || a[1] - b[1]);
@@ -408,7 +409,7 @@ async function demandMastersSurvived(
     answer.kind === 'data' ? answer.server.runId : undefined;
   const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runId));
   const lost = before.nodes
-    .filter(({ container }) => !removed.some(({ containerId }) => containerId === container.id))
+    .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))
     .find((node) => observedRole(node) === 'master' && !running.has(runId(node)));
   if (!lost) return;
   const names = removed.map(({ name }) => name).join(', ');

@@ -15,6 +15,7 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { SERVER_GID, SERVER_UID } from '../create/inspect-image';
 import { authority, reachedAt, renewed } from './authority';
@@ -87,7 +88,7 @@ async function readAuthority(
   topology: Pick<TopologySnapshot, 'name' | 'nodes'>,
   signal?: AbortSignal,
 ): Promise<KeptAuthority> {
-  for (const { container } of topology.nodes) {
+  for (const container of topology.nodes.map(containerOf)) {
     const key = await readFile(engine, container.id, `${DATA_DIR}/${CA_KEY}`, signal);
     const certificate =
       key && (await readFile(engine, container.id, `${DATA_DIR}/${CA_CERTIFICATE}`, signal));
@@ -140,7 +141,7 @@ export async function issueCertificate(
   operation: OperationContext,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
-  const { id, name: container, ip } = node.container;
+  const { id, name: container, ip } = containerOf(node);
   const { NetworkSettings } = await inspectContainer(engine, id);
   const addresses = Object.values(NetworkSettings.Networks ?? {})
     .flatMap((network) => [network?.IPAddress, network?.IPAMConfig?.IPv4Address])

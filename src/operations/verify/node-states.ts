@@ -5,6 +5,7 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { isLoading, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';
@@ -40,7 +41,7 @@ const onEach =
     const remarks: Remark[] = [];
     await forEachLimit(nodeIds, AT_A_TIME, async (id) => {
       const node = monitor.store.findNode(id)?.node;
-      if (!node || node.container.state === 'absent') return;
+      if (!node?.container) return;
       const what = await check(monitor, node, operation);
       if (what) remarks.push({ node: id, what });
     });
@@ -53,7 +54,7 @@ export const confirmStarted: Confirmation = onEach(async (monitor, node, { signa
   for (const end = Date.now() + WITHIN_MS; ; await rest(100, signal)) {
     const silence = await whySilent(monitor, node);
     if (silence === undefined) return undefined;
-    const why = await exitReport(engine, node.container.id, signal);
+    const why = await exitReport(engine, containerOf(node).id, signal);
     if (why !== undefined)
       throw new Failure(text('{0} exited right after it was started', node.name), {
         why,
@@ -85,7 +86,7 @@ interface State {
 /** @returns undefined if the container is gone, as one that was started with `--rm` is after it has stopped */
 async function waitForState(
   monitor: EngineMonitor,
-  { container }: NodeSnapshot,
+  node: NodeSnapshot,
   what: Text,
   isReached: (state: State) => boolean,
   signal: AbortSignal,
@@ -93,7 +94,7 @@ async function waitForState(
   const engine = await monitor.connect();
   const look = async (): Promise<State | NotYet | undefined> => {
     try {
-      const { State } = await inspectContainer(engine, container.id, signal);
+      const { State } = await inspectContainer(engine, containerOf(node).id, signal);
       return isReached(State) ? State : new NotYet(`its container is ${State.Status}`);
     } catch (error) {
       if (isNotFound(error)) return undefined;

@@ -76,7 +76,7 @@ const amongSome = ({ what, evidence, ...rest }: Check, silent: readonly NodeSnap
 
 /** A node without a network would still answer us through the engine, but no client. */
 const doesRun = ({ container }: NodeSnapshot): boolean =>
-  container.state === 'running' && container.cutOffFrom === undefined;
+  container?.state === 'running' && container?.cutOffFrom === undefined;
 
 /**
  * Whether every container runs, according to the engine. Servers known only from other nodes have no container and
@@ -88,7 +88,7 @@ export function checkRunning({ nodes }: TopologySnapshot): Check {
     outcome: nodes.every(doesRun) ? 'passed' : 'failed',
     evidence: nodes.map(
       ({ name, container }) =>
-        `${container.name || name}: ${container.status || container.state}${container.cutOffFrom ? `, disconnected from ${container.cutOffFrom}` : ''}`,
+        `${container?.name || name}: ${container?.status || container?.state}${container?.cutOffFrom ? `, disconnected from ${container?.cutOffFrom}` : ''}`,
     ),
   };
 }

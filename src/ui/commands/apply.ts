@@ -53,7 +53,7 @@ export const changeVersion: Command = async (from, args) => {
     text('Select a topology to change'),
     'replicable',
   );
-  const running = [...new Set(topology.nodes.map(({ container }) => container.image))].join(', ');
+  const running = [...new Set(topology.nodes.map(({ container }) => container?.image))].join(', ');
   const title = t('Change the version of {0} (now {1})', topology.name, running);
   const { image } = await ask(
     title,

@@ -5,6 +5,7 @@ import { type Published, publishedAt } from '../../domain/addresses';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
 import type { Command } from '../command-context';
 import { localize, t } from '../localize';
 import { NodeTerminal } from '../redis-cli-terminal';
@@ -88,16 +89,16 @@ export const copyAddress: Command = async (from, args) => {
 
 type Reached = Pick<Published, 'address' | 'onlyOn'>;
 
-function placeOf({ container, port, name }: NodeSnapshot, engine: string): Reached {
+function placeOf({ container, host, port, name }: NodeSnapshot, engine: string): Reached {
   const published = publishedAt(engine, container);
-  return published ?? { address: `${container.ip ?? name}:${port}`, onlyOn: undefined };
+  return published ?? { address: `${container?.ip ?? host ?? name}:${port}`, onlyOn: undefined };
 }
 
 /** Ignores containers from now on: they are neither shown nor queried. */
 export const ignoreContainer: Command = async (from, args) => {
   const which = text('Select a container to ignore');
   const { context, chosen } = await pickDiscoveredNodes(from, args, which, 'ignorable');
-  const names = [...new Set(chosen.map(({ node }) => node.container.name))];
+  const names = [...new Set(chosen.map(({ node }) => containerOf(node).name))];
   await settings.ignore(names);
   const undo = t('Undo');
   window

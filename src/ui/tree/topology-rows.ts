@@ -189,19 +189,19 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
   return markdownTable(node.name, [
     [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
     [t('Role'), role ? roleWord(role) : unknownRole(node, topology)],
-    [t('Container'), container.name],
-    [t('Container id'), shortId(container.id)],
-    [t('Machine'), container.machine],
+    [t('Container'), container?.name],
+    [t('Container id'), container && shortId(container.id)],
+    [t('Machine'), container?.machine],
     [t('Container address'), addressOf(node)],
     [
       t('Published port'),
       // Engines report published ports only while the container is running.
-      container.publishedPort ?? (container.state === 'running' ? t('not published') : undefined),
+      container?.publishedPort ?? (container?.state === 'running' ? t('not published') : undefined),
     ],
-    [t('Image'), container.image],
+    [t('Image'), container?.image],
     [t('Server'), server && `${server.product} ${server.version}`],
-    [t('Network'), container.networkName],
-    [t('Volume'), container.volumeName],
+    [t('Network'), container?.networkName],
+    [t('Volume'), container?.volumeName],
   ]);
 }
 
@@ -286,7 +286,7 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
   const { level, sentence } = diagnosedHealth(topology, findings);
   const shape = localize(describeShape(topology));
   const health = localize(sentence);
-  const images = [...new Set(topology.nodes.map((node) => node.container.image))];
+  const images = [...new Set(topology.nodes.flatMap(({ container }) => container?.image ?? []))];
   return {
     id: topology.id,
     view: {
@@ -304,7 +304,7 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
             topology.origin === 'discovered' ? t('someone else; discovered on this engine') : undefined,
           ],
           [t('TLS'), tlsWords(topology)],
-          [t('Network'), topology.nodes.find((node) => node.container.networkName)?.container.networkName],
+          [t('Network'), topology.nodes.find((node) => node.container?.networkName)?.container?.networkName],
         ]),
         findings,
       ),
@@ -327,7 +327,7 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
 function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
   const unasked = topology.nodes.filter((node) => node.answer.kind === 'pending');
-  const running = topology.nodes.filter((node) => node.container.state === 'running');
+  const running = topology.nodes.filter((node) => node.container?.state === 'running');
   if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
   const { shards, sentinels } = topologyStructure(topology);
   return [

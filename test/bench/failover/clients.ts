@@ -12,8 +12,8 @@ const ignore = () => {
 function natMap(topology: TopologySnapshot): Record<string, { host: string; port: number }> {
   return Object.fromEntries(
     topology.nodes.map((n) => [
-      `${n.container.ip}:${n.port}`,
-      { host: HOST, port: n.container.publishedPort ?? n.port },
+      `${n.container?.ip}:${n.port}`,
+      { host: HOST, port: n.container?.publishedPort ?? n.port },
     ]),
   );
 }
@@ -36,7 +36,7 @@ export function clientFor(topology: TopologySnapshot, login: Access | string | u
 const ports = (topology: TopologySnapshot, sentinels: boolean) =>
   topology.nodes
     .filter((n) => (n.intended === 'sentinel') === sentinels)
-    .map((n) => n.container.publishedPort ?? n.port);
+    .map((n) => n.container?.publishedPort ?? n.port);
 
 /** Knows all addresses and writes to the one that says it is master (ROLE). */
 function listClient(candidates: readonly number[], access: Access): Client {

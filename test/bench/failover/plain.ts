@@ -20,11 +20,11 @@ export async function plainCommand(
     (await monitor.connectionTo(node.id)).run(args);
   switch (topology.shape) {
     case 'replication':
-      await run(master, 'FAILOVER', 'TO', to.container.ip ?? '', String(to.port), 'TIMEOUT', '5000');
+      await run(master, 'FAILOVER', 'TO', to.container?.ip ?? '', String(to.port), 'TIMEOUT', '5000');
       await becomes(monitor, [to]);
       // It leaves the other replicas behind the old master.
       for (const other of replicas.slice(1))
-        await run(other, 'REPLICAOF', to.container.ip ?? '', String(to.port));
+        await run(other, 'REPLICAOF', to.container?.ip ?? '', String(to.port));
       return;
     case 'sentinel': {
       const sentinel = topology.nodes.find((n) => n.intended === 'sentinel');

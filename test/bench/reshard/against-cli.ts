@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { containerOf } from '../../../src/domain/topology';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import type { Say } from '../../lab/say';
@@ -49,7 +50,7 @@ async function reshard({ ends }: BenchCluster, options: readonly string[]): Prom
   const began = performance.now();
   await exec(
     'docker',
-    ['exec', from.container.id, 'redis-cli', '--cluster', 'reshard', `127.0.0.1:${from.port}`]
+    ['exec', containerOf(from).id, 'redis-cli', '--cluster', 'reshard', `127.0.0.1:${from.port}`]
       .concat(['--cluster-from', id(from), '--cluster-to', id(to), '--cluster-slots', String(SLOTS)])
       .concat(['--cluster-yes', ...options]),
     { maxBuffer: 2 ** 28 },

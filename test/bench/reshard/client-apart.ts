@@ -9,7 +9,7 @@ export class ClientApart {
   readonly #child = fork(join(import.meta.dirname, 'client-program.ts'), { execArgv: ['--import', 'tsx'] });
 
   async start(seeds: Seeds, slots: readonly number[]): Promise<void> {
-    const nodes = seeds.nodes.map(({ container, port }) => ({ container: { ip: container.ip }, port }));
+    const nodes = seeds.nodes.map(({ container, port }) => ({ container: { ip: container?.ip }, port }));
     const errand: Errand = { seeds: { nodes }, slots };
     const started = once(this.#child, 'message');
     this.#child.send(errand);

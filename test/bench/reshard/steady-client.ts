@@ -22,7 +22,7 @@ export interface Met {
 /** Where a client finds a cluster; a topology's snapshot is one. */
 export interface Seeds {
   readonly nodes: readonly {
-    readonly container: { readonly ip: string | undefined };
+    readonly container?: { readonly ip: string | undefined };
     readonly port: number;
   }[];
 }
@@ -46,7 +46,7 @@ export class SteadyClient {
     // By the addresses that the nodes announce: with a natMap, ioredis 6.0.0 looks for the node of a MOVED under the
     // address before mapping, does not find it, and tries nodes at random until its redirections are used up.
     this.#cluster = new Cluster(
-      seeds.nodes.map((n) => ({ host: n.container.ip ?? '', port: n.port })),
+      seeds.nodes.map((n) => ({ host: n.container?.ip ?? '', port: n.port })),
       { redisOptions: { password }, slotsRefreshInterval: 0 },
     );
     this.#cluster.on('error', (error: Error) => this.#wrong.push(String(error)));

@@ -4,7 +4,7 @@ import { killContainer } from '../../../src/docker/containers';
 import { Failure } from '../../../src/domain/failure';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import type { Text } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { deleteBackupsOf } from '../../search/backups';
 import { node, quickFailover, work } from '../create/bed';
 import { isMaster } from '../restart/checked-data';
@@ -24,7 +24,7 @@ async function applyAndKill(
   let killed: Promise<unknown> | undefined;
   const step = when(() => {
     const victim = node(bed.get(bed.id), (one) => isMaster(one) === (role === 'master'));
-    killed ??= killContainer(engine, victim.container.id, 'SIGKILL');
+    killed ??= killContainer(engine, containerOf(victim).id, 'SIGKILL');
   });
   try {
     await (await bed.propose(request)).run({ ...work(), step });
@@ -50,7 +50,7 @@ async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promi
   const expectKept = await bed.fill(7);
   await act();
   expect(await bed.propose(request)).toMatchObject({ changes: false });
-  expect(bed.dataNodes.map(({ container }) => container.image)).toEqual(['redis:8.0', 'redis:8.0']);
+  expect(bed.dataNodes.map(({ container }) => container?.image)).toEqual(['redis:8.0', 'redis:8.0']);
   expect(await bed.setting('hz')).toEqual(['20', '20']);
   await expectKept();
 }

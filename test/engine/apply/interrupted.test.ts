@@ -105,7 +105,9 @@ describe.each([
     await persist(
       only({ image: 'redis:8.0', replicas: 1, sentinels: 1, extraConfig: ['databases 20', 'hz 20'] }),
     );
-    expect(bed.get(bed.id).nodes.map(({ container }) => container.image)).toEqual(Array(3).fill('redis:8.0'));
+    expect(bed.get(bed.id).nodes.map(({ container }) => container?.image)).toEqual(
+      Array(3).fill('redis:8.0'),
+    );
     expect([await bed.setting('databases'), await bed.setting('hz')].flat()).toEqual(Array(4).fill('20'));
     await expectKept();
   }, 900_000);

@@ -44,7 +44,7 @@ test(
       const engine = await bed.engine();
       return Promise.all(
         bed.dataNodes.map(async ({ container }) =>
-          String(await readFile(engine, container.id, '/data/redis.conf')),
+          String(await readFile(engine, container?.id ?? '', '/data/redis.conf')),
         ),
       );
     };

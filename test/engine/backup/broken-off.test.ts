@@ -8,6 +8,7 @@ import { backupVolume, totalKeys } from '../../../src/domain/backup';
 import { Cancelled, Failure } from '../../../src/domain/failure';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { Bed, node, work } from '../create/bed';
@@ -79,7 +80,7 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   const backup = await createBackup(bed.monitor, topology.id, name, work());
   await expect(createBackup(bed.monitor, topology.id, name, work())).rejects.toThrow('was not created');
   // A server that is to keep nothing does not come back with what was saved of it.
-  const { stdout } = await exec(engine, at.container.id, ['ls', '/data']);
+  const { stdout } = await exec(engine, containerOf(at).id, ['ls', '/data']);
   expect(stdout).not.toContain('dump.rdb');
 
   await send(bed, topology, [
@@ -135,14 +136,14 @@ test('a master accepts writes after its snapshot for a backup has failed, or the
   const put = () => bed.run(at, 'SET', 'k', 'v');
   await put();
   // A folder in place of the file makes the snapshot fail.
-  await exec(engine, at.container.id, ['sh', '-c', 'rm -f /data/dump.rdb; mkdir /data/dump.rdb']);
+  await exec(engine, containerOf(at).id, ['sh', '-c', 'rm -f /data/dump.rdb; mkdir /data/dump.rdb']);
   const backUp = (operation = work()) => createBackup(bed.monitor, topology.id, topology.name, operation);
   await expect(backUp()).rejects.toThrow('refuses writes until it can save its data');
   await expect(put()).rejects.toThrow('MISCONF');
 
   const disk = work((step) => {
     if (step.startsWith('Removing'))
-      execFileSync('docker', ['exec', at.container.id, 'rmdir', '/data/dump.rdb']);
+      execFileSync('docker', ['exec', containerOf(at).id, 'rmdir', '/data/dump.rdb']);
   });
   await expect(backUp(disk)).rejects.toThrow('could not write its snapshot');
   expect(await put()).toBe('OK');

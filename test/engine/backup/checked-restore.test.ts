@@ -8,6 +8,7 @@ import { LossRefused } from '../../../src/domain/loss';
 import { NEVER, type OperationContext } from '../../../src/domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { compareKeys } from '../../../src/operations/backup/compare-keys';
 import { createBackup } from '../../../src/operations/backup/create-backup';
 import { dataMasters } from '../../../src/operations/backup/data-masters';
@@ -35,7 +36,7 @@ const backups = async (): Promise<Backup[]> =>
 const atStep = (start: string, script: string): ReturnType<typeof work> =>
   work(
     (step) =>
-      step.startsWith(start) && execFileSync('docker', ['exec', master.container.id, 'sh', '-c', script]),
+      step.startsWith(start) && execFileSync('docker', ['exec', containerOf(master).id, 'sh', '-c', script]),
   );
 const cli = (command: string): string => `redis-cli -p ${master.port} ${command}`;
 

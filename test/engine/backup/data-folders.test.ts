@@ -39,14 +39,14 @@ beforeAll(async () => {
   await fill(101, 150);
   await run('SET', 'k1', 'new');
   const engine = await bed.engine();
-  const { stdout } = await exec(engine, container.id, [
+  const { stdout } = await exec(engine, container?.id ?? '', [
     'sh',
     '-c',
     'cd /data && ls dump.rdb appendonlydir/*',
   ]);
   for (const path of stdout.trim().split('\n')) {
     mkdirSync(dirname(join(original, path)), { recursive: true });
-    writeFileSync(join(original, path), (await readFile(engine, container.id, `/data/${path}`)) ?? '');
+    writeFileSync(join(original, path), (await readFile(engine, container?.id ?? '', `/data/${path}`)) ?? '');
   }
 });
 

@@ -83,10 +83,10 @@ test('a server loads an exported file by itself', async () => {
   const wanted = await contentsOf(single);
   const content = readFileSync(join(await exported(single), 'dump.rdb'));
   await fill(single, 3);
-  await putFiles(await bed.engine(), container.id, '/data', [
+  await putFiles(await bed.engine(), container?.id ?? '', '/data', [
     { path: 'dump.rdb', content, mode: 0o644, uid: 999, gid: 999 },
   ]);
-  await exec(await bed.engine(), container.id, [
+  await exec(await bed.engine(), container?.id ?? '', [
     'redis-cli',
     '-p',
     String(port),

@@ -6,6 +6,7 @@ import { Cancelled } from '../../../src/domain/failure';
 import { NEVER } from '../../../src/domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
+import { containerOf } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { dataMasters } from '../../../src/operations/backup/data-masters';
 import { withLoaded } from '../../../src/operations/backup/loaded-server';
@@ -148,6 +149,6 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
     expect(await run(at, 'DBSIZE')).toBe(0);
   }
   expect(
-    (await exec(engine, master.container.id, ['sh', '-c', 'cat /data/appendonlydir/*.base.rdb'])).stdout,
+    (await exec(engine, containerOf(master).id, ['sh', '-c', 'cat /data/appendonlydir/*.base.rdb'])).stdout,
   ).toContain('twice');
 });

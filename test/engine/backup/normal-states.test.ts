@@ -3,7 +3,7 @@ import { exec } from '../../../src/docker/exec';
 import { type Backup, totalKeys } from '../../../src/domain/backup';
 import { LossRefused } from '../../../src/domain/loss';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import { ownSlots } from '../../../src/domain/topology';
+import { containerOf, ownSlots } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { AppBed } from '../create/app-bed';
@@ -50,7 +50,7 @@ test('a cluster is backed up while a master still holds the keys of slots that i
   // The keys with this tag are in slot 3300.
   await bed.run(source, 'EVAL', "for i = 1, 500 do redis.call('SET', KEYS[1] .. i, i) end", '1', '{b}');
   const keepKeys = ['redis-cli', '-p', String(source.port), 'DEBUG', 'ASM-TRIM-METHOD', 'active', '-1'];
-  expect((await exec(await bed.engine(), source.container.id, keepKeys)).stdout).toContain('OK');
+  expect((await exec(await bed.engine(), containerOf(source).id, keepKeys)).stdout).toContain('OK');
   await bed.run(target, 'CLUSTER', 'MIGRATION', 'IMPORT', '3300', '3300');
   await bed.see(
     t.id,

@@ -1,6 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { CliSession } from '../../../src/app/cli-session';
 import { silentLog } from '../../../src/domain/log';
+import { containerOf } from '../../../src/domain/topology';
 import { Bed } from '../create/bed';
 import { startWithInput, succeed } from './command-line';
 
@@ -50,8 +51,8 @@ describe.each([
     await expect.poll(() => exitCode, soon).toBe(0);
     const all = await engine.docker.listContainers({ all: true });
     const ofVolume = all.filter(({ Mounts }) =>
-      Mounts.some(({ Name }) => Name === node.container.volumeName),
+      Mounts.some(({ Name }) => Name === node.container?.volumeName),
     );
-    expect(ofVolume.map(({ Id }) => Id)).toEqual([node.container.id]);
+    expect(ofVolume.map(({ Id }) => Id)).toEqual([containerOf(node).id]);
   }, 180_000);
 });

@@ -46,7 +46,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
 
   await bed.monitor.refresh();
   const replica = bed.monitor.store.topologies.find((t) => t.name === name)?.nodes[1];
-  await killContainer(await bed.engine(), replica?.container.id ?? '', 'SIGKILL');
+  await killContainer(await bed.engine(), replica?.container?.id ?? '', 'SIGKILL');
   const hurt = await cli('status', name, '--json');
   expect(hurt.code).toBe(1);
   expect(JSON.parse(hurt.stdout).health.sentence).toContain(replica?.name);

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../src/docker/containers';
 import { connectionInfo, environmentOf } from '../../../src/domain/connection-code/connection-info';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { lookAt, node, quickFailover, work } from '../create/bed';
 import { clientBed } from './client-bed';
@@ -64,7 +64,7 @@ test.each([
     await runFailover(bed.monitor, id, undefined, work());
     const second = await allWriteToMaster('after the failover');
     expect(second.name).not.toBe(first.name);
-    await killContainer(engine, second.container.id, 'SIGKILL');
+    await killContainer(engine, containerOf(second).id, 'SIGKILL');
     expect((await allWriteToMaster('after the crash')).name).not.toBe(second.name);
   },
   300_000,

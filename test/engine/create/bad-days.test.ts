@@ -5,6 +5,7 @@ import { Cancelled, errorMessage, Failure } from '../../../src/domain/failure';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
@@ -135,14 +136,14 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
         if (dead.size === t.nodes.length) resolve();
       });
     });
-    const killed = Promise.all(t.nodes.map((n) => engine.docker.getContainer(n.container.id).kill()));
+    const killed = Promise.all(t.nodes.map((n) => engine.docker.getContainer(containerOf(n).id).kill()));
     await allTold;
     forget();
-    const areDead = (s: TopologySnapshot) => s.nodes.every((n) => n.container.state === 'exited');
+    const areDead = (s: TopologySnapshot) => s.nodes.every((n) => n.container?.state === 'exited');
     await bed.see(t.id, 'killed', 300, areDead);
     await killed;
     // The engine's own words for it have come by now: the list was read again until it said so.
-    await bed.see(t.id, 'listed', 3000, (s) => s.nodes.every((n) => / ago$/.test(n.container.status)));
+    await bed.see(t.id, 'listed', 3000, (s) => s.nodes.every((n) => / ago$/.test(containerOf(n).status)));
     await removeTopology(bed.monitor, t.id, work());
   });
 
@@ -152,11 +153,11 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const [master, one, two] = t.nodes;
     if (!master || !one || !two) throw new Error('three nodes');
     await pauseNodes(bed.monitor, [one.id], work());
-    await bed.see(t.id, 'paused', 3000, (s) => node(s, (n) => n.id === one.id).container.state === 'paused');
+    await bed.see(t.id, 'paused', 3000, (s) => node(s, (n) => n.id === one.id).container?.state === 'paused');
     await unpauseNodes(bed.monitor, [one.id], work());
     await bed.see(t.id, 'answers again', 3000, (s) => node(s, (n) => n.id === one.id).answer.kind === 'data');
 
-    await engine.docker.getContainer(one.container.id).kill({ signal: 'SIGSTOP' });
+    await engine.docker.getContainer(containerOf(one).id).kill({ signal: 'SIGSTOP' });
     const silent = await bed.see(t.id, 'not responding', 3000, (s) => {
       const { answer } = node(s, (n) => n.id === one.id);
       return answer.kind === 'unreachable' ? answer : undefined;
@@ -167,12 +168,12 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       const { answer } = node(s, (n) => n.id === master.id);
       return answer.kind === 'data' && before.kind === 'data' && answer.at > before.at;
     });
-    await engine.docker.getContainer(one.container.id).kill({ signal: 'SIGCONT' });
+    await engine.docker.getContainer(containerOf(one).id).kill({ signal: 'SIGCONT' });
     await bed.see(t.id, 'answers again', 5000, (s) => node(s, (n) => n.id === one.id).answer.kind === 'data');
 
     await killNodes(bed.monitor, [two.id], work());
-    await bed.see(t.id, 'killed', 3000, (s) => node(s, (n) => n.id === two.id).container.state === 'exited');
-    await engine.docker.getContainer(two.container.id).remove({ force: true });
+    await bed.see(t.id, 'killed', 3000, (s) => node(s, (n) => n.id === two.id).container?.state === 'exited');
+    await engine.docker.getContainer(containerOf(two).id).remove({ force: true });
     await bed.see(t.id, 'removed', 3000, (s) => s.nodes.length === 2);
 
     const garbage = await engine.docker.createContainer({
@@ -212,8 +213,8 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const [master] = t.nodes;
     if (!master) throw new Error('a master');
     await other.run(master, 'CONFIG', 'SET', 'requirepass', 'changed');
-    await stopContainer(await bed.engine(), master.container.id);
-    await startContainer(await bed.engine(), master.container.id);
+    await stopContainer(await bed.engine(), containerOf(master).id);
+    await startContainer(await bed.engine(), containerOf(master).id);
     await other.run(
       node(other.get(t.id), (n) => n.index === 1),
       'CONFIG',
@@ -247,7 +248,7 @@ test('a topology that lacks its first container is shown as such, and can be rem
   const engine = await bed.engine();
   const [first] = t.nodes;
   if (!first) throw new Error('a node');
-  await engine.docker.getContainer(first.container.id).remove({ force: true });
+  await engine.docker.getContainer(containerOf(first).id).remove({ force: true });
   const late = new Bed();
   const later = new (Object.getPrototypeOf(late.monitor).constructor)({
     endpoint: async () => (await bed.engine()).endpoint,

@@ -114,7 +114,7 @@ export class Bed {
       const found = look(this.get(id));
       if (found) return found;
       if (Date.now() > end) {
-        const seen = this.get(id).nodes.map((n) => `${n.name} ${n.container.state} ${inShort(n.answer)}`);
+        const seen = this.get(id).nodes.map((n) => `${n.name} ${n.container?.state} ${inShort(n.answer)}`);
         throw new Error(`not seen within ${withinMs} ms: ${what}\n${seen.join('\n')}`);
       }
       await new Promise((r) => setTimeout(r, 20));

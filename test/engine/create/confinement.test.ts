@@ -48,7 +48,7 @@ onServers('redis:8.0', (image) => {
   test('servers run as their own user without any power, within limits, on this machine only, and save', async () => {
     const { id, nodes } = await bed.create(await bed.spec('sentinel', image, { replicas: 1, sentinels: 3 }));
     for (const { container, port } of nodes) {
-      const { Config, HostConfig } = await inspectContainer(await bed.engine(), container.id);
+      const { Config, HostConfig } = await inspectContainer(await bed.engine(), container?.id ?? '');
       expect(Config.User).toBe('999:999');
       expect(HostConfig).toMatchObject({
         CapDrop: ['ALL'],
@@ -60,7 +60,7 @@ onServers('redis:8.0', (image) => {
       });
       expect(HostConfig.CapAdd ?? []).toEqual([]);
       const none = '0000000000000000';
-      expect(await processOf(container.id)).toEqual({
+      expect(await processOf(container?.id ?? '')).toEqual({
         uid: '999',
         powers: none,
         couldGain: none,
@@ -95,11 +95,11 @@ test('an image whose folder is root’s begins as root with what it takes to giv
   try {
     const { id, nodes } = await bed.create(await bed.spec('replication', image, { replicas: 1 }));
     for (const { container } of nodes) {
-      const { Config, HostConfig } = await inspectContainer(await bed.engine(), container.id);
+      const { Config, HostConfig } = await inspectContainer(await bed.engine(), container?.id ?? '');
       expect(Config.User).toBe('');
       expect(HostConfig.CapDrop).toEqual(['ALL']);
       expect(HostConfig.CapAdd).toEqual(['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID']);
-      expect(await processOf(container.id)).toMatchObject({
+      expect(await processOf(container?.id ?? '')).toMatchObject({
         uid: '999',
         powers: '0000000000000000',
         noNew: '1',
@@ -116,7 +116,7 @@ test('ports are published elsewhere when the user wants it, without limits, and 
   settings = { memoryMb: 0, pidsLimit: 0, publishOn: '0.0.0.0' };
   const { id, nodes } = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 1 }));
   for (const { container, port, answer } of nodes) {
-    const { HostConfig } = await inspectContainer(await bed.engine(), container.id);
+    const { HostConfig } = await inspectContainer(await bed.engine(), container?.id ?? '');
     expect(HostConfig.PortBindings).toEqual({
       [`${port}/tcp`]: [{ HostIp: '0.0.0.0', HostPort: String(port) }],
     });

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { exec } from '../../../src/docker/exec';
 import { countSlots } from '../../../src/domain/slots/slot-ranges';
 import { render } from '../../../src/domain/text';
-import { observedRole, ownSlots, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, observedRole, ownSlots, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
@@ -50,11 +50,11 @@ onEveryServer('redis:8.0', (image) => {
     ]);
     expect(shards.map((s) => s.replicas.length)).toEqual([1, 1, 1]);
     const master = node(t, (n) => n.intended === 'master');
-    const { stdout, exitCode } = await exec(await bed.engine(), master.container.id, [
+    const { stdout, exitCode } = await exec(await bed.engine(), containerOf(master).id, [
       'redis-cli',
       '--cluster',
       'check',
-      `${master.container.ip}:${master.port}`,
+      `${master.container?.ip}:${master.port}`,
     ]);
     expect(stdout).toContain('[OK] All 16384 slots covered.');
     expect(stdout).toContain('[OK] All nodes agree about slots configuration.');

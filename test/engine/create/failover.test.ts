@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
-import { observedRole, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
@@ -22,7 +22,7 @@ onServers('valkey/valkey:8.1', (image) => {
       t.id,
       'the master is gone',
       10_000,
-      (s) => node(s, (n) => n.id === old.id).container.state === 'exited',
+      (s) => node(s, (n) => n.id === old.id).container?.state === 'exited',
     );
     const promoted = await bed.see(t.id, 'a replica is promoted', 30_000, (s) =>
       s.nodes.find((n) => n.id !== old.id && observedRole(n) === 'master'),
@@ -60,7 +60,7 @@ onServers('valkey/valkey:8.1', (image) => {
     const before = new Map(bed.get(t.id).nodes.map((n) => [n.id, runId(n)]));
     const engine = await bed.engine();
     const order = [...t.nodes].sort(() => Math.random() - 0.5);
-    await Promise.all(order.map((n) => engine.docker.getContainer(n.container.id).restart()));
+    await Promise.all(order.map((n) => engine.docker.getContainer(containerOf(n).id).restart()));
     await bed.see(
       t.id,
       'healed by itself',

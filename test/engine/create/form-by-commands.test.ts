@@ -6,6 +6,7 @@ import { exitReport } from '../../../src/docker/logs';
 import { type Log, silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { ClusterSpec } from '../../../src/domain/spec';
+import { containerOf } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { serverTarget } from '../../../src/monitor/server-target';
 import { configureServers } from '../../../src/operations/create/configure-servers';
@@ -27,7 +28,7 @@ afterAll(async () => {
 function member(engine: Engine, n: NodeSnapshot): NodeHandle {
   const connection = new NodeConnection(serverTarget(engine, n, async () => undefined));
   connections.push(connection);
-  const { id, ip = '' } = n.container;
+  const { id, ip = '' } = containerOf(n);
   return {
     name: n.name,
     containerId: id,
@@ -46,7 +47,7 @@ onEveryServer('valkey/valkey:8.1', (image) => {
     const t = await bed.create(spec);
     const engine = await bed.engine();
     const [first] = t.nodes;
-    const id = first?.container.id ?? '';
+    const id = first?.container?.id ?? '';
     await stopContainer(engine, id);
     await putFiles(engine, id, '/data', [
       { path: 'nodes.conf', content: 'not a cluster\n', mode: 0o600, uid: 999, gid: 999 },

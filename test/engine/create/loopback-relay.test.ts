@@ -1,4 +1,5 @@
 // @module-tag docker
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cliCommand } from '../../../src/app/redis-cli';
 import { exec } from '../../../src/docker/exec';
@@ -8,6 +9,7 @@ import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { searchCutOff } from '../../../src/domain/findings/search';
 import { NEVER } from '../../../src/domain/operation-context';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { portsSearchMisses } from '../../../src/monitor/search-evidence';
 import { run } from '../../lab/run';
 import { succeed } from '../cli/command-line';
@@ -36,7 +38,7 @@ function nodeAt(index: number): NodeSnapshot {
 }
 
 const shell = async ({ container }: NodeSnapshot, script: string, ...args: string[]): Promise<string> =>
-  (await exec(await bed.engine(), container.id, ['sh', '-c', script, 'sh', ...args])).stdout.trim();
+  (await exec(await bed.engine(), container?.id ?? '', ['sh', '-c', script, 'sh', ...args])).stdout.trim();
 
 /** Dials a node as the search module does. @returns the port of the server that responds, if any does */
 const dial = (from: NodeSnapshot, to: NodeSnapshot): Promise<string> =>
@@ -68,7 +70,7 @@ test('large values pass unchanged in both directions, for several clients at onc
 });
 
 test('a node that is disconnected is out of reach until it is connected again', async () => {
-  const { id: container, networkName = '', ip = '' } = nodeAt(1).container;
+  const { id: container, networkName = '', ip = '' } = containerOf(nodeAt(1));
   await run('docker', ['network', 'disconnect', networkName, container], { timeoutMs: 30_000 });
   expect(await dial(nodeAt(0), nodeAt(1))).toBe('');
   expect(await dial(nodeAt(0), nodeAt(2))).toBe(String(nodeAt(2).port));
@@ -77,7 +79,7 @@ test('a node that is disconnected is out of reach until it is connected again', 
 });
 
 test('it is there again after a restart by someone else, and finds a node that is added', async () => {
-  await run('docker', ['restart', nodeAt(0).container.id], { timeoutMs: 60_000 });
+  await run('docker', ['restart', containerOf(nodeAt(0)).id], { timeoutMs: 60_000 });
   await succeed('up', bed.get(id).name);
   await succeed('add', id, 'replica', '--of', nodeAt(1).name);
   await bed.see(id, 'the new node', 30_000, ({ nodes }) => nodes.length === 4);
@@ -101,6 +103,6 @@ test('without it, as in clusters of earlier releases, search is cut off, and “
   ]);
   expect(await missedBySearch(node, 81_000)).toBeUndefined();
   expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
-  expect(await startRelay(await bed.engine(), node.container.id, NEVER)).toBe(true);
+  expect(await startRelay(await bed.engine(), containerOf(node).id, NEVER)).toBe(true);
   expect(await relays(node)).toBe('1');
 });

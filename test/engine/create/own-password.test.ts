@@ -5,6 +5,7 @@ import { cliCommand } from '../../../src/app/redis-cli';
 import { inspectContainer } from '../../../src/docker/containers';
 import { exec } from '../../../src/docker/exec';
 import { connectionInfo, environmentOf } from '../../../src/domain/connection-code/connection-info';
+import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { AppBed } from './app-bed';
 import { lookAt, work } from './bed';
@@ -40,8 +41,8 @@ test.each([
     onTestFinished(() => client.disconnect());
     expect(await client.set('greeting', 'hello')).toBe('OK');
     const [engine, master] = [await bed.engine(), bed.master(id)];
-    expect(JSON.stringify(await inspectContainer(engine, master.container.id))).not.toContain('sésame');
-    const terminal = await exec(engine, master.container.id, [
+    expect(JSON.stringify(await inspectContainer(engine, containerOf(master).id))).not.toContain('sésame');
+    const terminal = await exec(engine, containerOf(master).id, [
       ...cliCommand(master, false),
       'GET',
       'greeting',

@@ -1,6 +1,8 @@
 // @module-tag docker
+
 import { afterAll, expect, test } from 'vitest';
 import { exec } from '../../../src/docker/exec';
+import { containerOf } from '../../../src/domain/topology';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { Bed, node, work } from './bed';
@@ -21,7 +23,7 @@ test.each([
     const { id } = await bed.create(await bed.spec('replication', image, { replicas: 0 }));
     try {
       const master = node(bed.get(id), (one) => one.intended === 'master');
-      const { stdout } = await exec(await bed.engine(), master.container.id, [
+      const { stdout } = await exec(await bed.engine(), containerOf(master).id, [
         'stat',
         '-c',
         '%u %g',

@@ -153,7 +153,7 @@ test('another server where the container’s should be is told no password, and 
   await once(listener, 'listening');
   const { port } = listener.address() as AddressInfo;
   const connection = new NodeConnection(
-    behind({ host: '127.0.0.1', port }, { host: '127.0.0.1', port: other.publishedPort ?? 0 }),
+    behind({ host: '127.0.0.1', port }, { host: '127.0.0.1', port: other?.publishedPort ?? 0 }),
   );
   expect(String(await connection.run(['INFO', 'replication']))).toContain('connected_slaves:2');
   expect(connection.route).toBe('tunnel');

@@ -32,15 +32,15 @@ async function expectIntact(topology = id): Promise<void> {
   const told = sentinelViews(bed.get(topology)).map(
     ({ view }) => `${view.masterName} ${view.masterIp}:${view.masterPort}`,
   );
-  expect(new Set(told)).toEqual(new Set([`mymaster 127.0.0.1:${master.container.publishedPort}`]));
-  for (const { port, container } of bed.get(topology).nodes) expect(container.publishedPort).toBe(port);
+  expect(new Set(told)).toEqual(new Set([`mymaster 127.0.0.1:${master.container?.publishedPort}`]));
+  for (const { port, container } of bed.get(topology).nodes) expect(container?.publishedPort).toBe(port);
 }
 
 test('sentinels hand out the published port under the chosen master name', CORE, () => expectIntact());
 
 test('starting all nodes after a reboot starts their network first', async () => {
   const engine = await bed.engine();
-  for (const { container } of bed.get(id).nodes) await killContainer(engine, container.id, 'SIGKILL');
+  for (const { container } of bed.get(id).nodes) await killContainer(engine, container?.id ?? '', 'SIGKILL');
   await stopContainer(engine, `${name}-network`);
   await bed.startAll(id);
   await expectIntact();

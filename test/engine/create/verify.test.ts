@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { docker } from '../findings/docker';
 import { Bed, node, work } from './bed';
@@ -24,8 +25,8 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
     NodeSnapshot,
   ];
   const silent = node(bed.get(id), (n) => n.intended === 'sentinel');
-  await docker('stop', '-t', '1', gone.container.name);
-  await docker('kill', '-s', 'STOP', silent.container.name);
+  await docker('stop', '-t', '1', containerOf(gone).name);
+  await docker('kill', '-s', 'STOP', containerOf(silent).name);
   try {
     const checks = await table(id);
     expect([...checks].map(([what, { outcome }]) => `${outcome}: ${what.replace(ONLY, ' …')}`)).toEqual([
@@ -34,13 +35,13 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
       'passed: Exactly one node is master …',
       `passed: Every replica is connected to ${master.name} …`,
       `passed: A key written on ${master.name} can be read on its replica …`,
-      `passed: Every sentinel monitors “${spec.name}” at ${master.container.ip}:${master.port} …`,
+      `passed: Every sentinel monitors “${spec.name}” at ${master.container?.ip}:${master.port} …`,
       'passed: Every sentinel knows 2 replicas and 2 other sentinels …',
       'passed: Every sentinel can reach a quorum …',
       'passed: Every sentinel can save its configuration …',
     ]);
     expect(checks.get('All 6 nodes are running')?.evidence).toContainEqual(
-      expect.stringMatching(`^${gone.container.name}: Exited`),
+      expect.stringMatching(`^${containerOf(gone).name}: Exited`),
     );
     expect(checks.get('All running nodes respond')?.evidence).toContainEqual(
       expect.stringMatching(`^${silent.name}: (?!PONG)`),
@@ -49,9 +50,9 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
     expect(linked?.evidence.at(-1)).toBe(`not asked: ${gone.name}, ${silent.name}`);
     expect(linked?.evidence[0]).toContain(`${stays.name}: slave of`);
   } finally {
-    await docker('kill', '-s', 'CONT', silent.container.name);
+    await docker('kill', '-s', 'CONT', containerOf(silent).name);
   }
-  await docker('stop', '-t', '1', master.container.name);
+  await docker('stop', '-t', '1', containerOf(master).name);
   expect((await outcomes(id)).slice(0, 4)).toEqual([
     'failed: All 6 nodes are running',
     'passed: All running nodes respond',

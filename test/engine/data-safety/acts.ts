@@ -81,7 +81,7 @@ export const ACTS = {
     const [owner, other] = [master(t, 0), master(t, 1)];
     const slots = firstSlots(owner, 300);
     const id = String(await send(app, owner, 'CLUSTER', 'MYID'));
-    const way = [other.container.ip ?? '', String(other.port), '', '0', '5000'];
+    const way = [other.container?.ip ?? '', String(other.port), '', '0', '5000'];
     for (const slot of slots.map(String)) {
       await send(app, other, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', id);
       const keys = (await send(app, owner, 'CLUSTER', 'GETKEYSINSLOT', slot, '2')) as string[];

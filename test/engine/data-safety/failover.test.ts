@@ -8,7 +8,7 @@ import { Cancelled, Failure } from '../../../src/domain/failure';
 import type { RecreateStep } from '../../../src/domain/repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
@@ -49,7 +49,7 @@ onServers('redis:8.0', (image) => {
       const t = await create(shape, image);
       const old = headOf(t);
       const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
-      await run('docker', ['exec', '-d', old.container.id, 'sh', '-c', count], { timeoutMs: 10_000 });
+      await run('docker', ['exec', '-d', containerOf(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
       await expect
         .poll(async () => Number(await bed.run(old, 'GET', 'n')), { timeout: 10_000 })
         .toBeGreaterThan(1000);
@@ -59,7 +59,7 @@ onServers('redis:8.0', (image) => {
       if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
       const stdout = await run(
         'docker',
-        ['exec', old.container.id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
+        ['exec', containerOf(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
         { timeoutMs: 10_000 },
       );
       const now = await bed.monitor.askAll(t.id);
@@ -78,8 +78,8 @@ onServers('redis:8.0', (image) => {
       const frozen = who === 'master' ? headOf(t) : planned(t);
       let thawed: Promise<unknown> | undefined;
       const standStill = faultAt(/ has received everything/, () => {
-        execFileSync('docker', ['pause', frozen.container.id]);
-        thawed = sleep(15_000).then(() => execFileSync('docker', ['unpause', frozen.container.id]));
+        execFileSync('docker', ['pause', containerOf(frozen).id]);
+        thawed = sleep(15_000).then(() => execFileSync('docker', ['unpause', containerOf(frozen).id]));
       });
       await expect(runFailover(bed.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
       await thawed;
@@ -94,7 +94,7 @@ onServers('redis:8.0', (image) => {
     async (how) => {
       const t = await create('replication', image);
       const [old, to] = [headOf(t), planned(t)];
-      const other = replicasOf(t).find(({ id }) => id !== to.id)?.container.id ?? '';
+      const other = replicasOf(t).find(({ id }) => id !== to.id)?.container?.id ?? '';
       const standStill = faultAt(/ is master$/, () => execFileSync('docker', ['pause', other]));
       if (how === 'promotion') {
         await killNodes(bed.monitor, [old.id], work());
@@ -103,7 +103,7 @@ onServers('redis:8.0', (image) => {
       } else await expect(runFailover(bed.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
       execFileSync('docker', ['unpause', other]);
       const [, file = ''] = /config_file:(\S+)/.exec(String(await bed.run(to, 'INFO', 'server'))) ?? [];
-      const saved = execFileSync('docker', ['exec', to.container.id, 'cat', file], { encoding: 'utf8' });
+      const saved = execFileSync('docker', ['exec', containerOf(to).id, 'cat', file], { encoding: 'utf8' });
       expect(saved).toContain('port');
       expect(saved).not.toContain('replicaof');
     },
@@ -112,7 +112,7 @@ onServers('redis:8.0', (image) => {
   test('a replica that stands still when it is promoted is no second master afterwards', async () => {
     const t = await create('replication', image);
     await put(headOf(t), 100);
-    const frozen = planned(t).container.id;
+    const frozen = containerOf(planned(t)).id;
     let orders = Number.NaN;
     const context = {
       ...work((step) => {
@@ -136,7 +136,7 @@ onServers('redis:8.0', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const [old, to] = [headOf(t), planned(t)];
-    await bed.run(old, 'REPLICAOF', to.container.ip ?? '', String(to.port));
+    await bed.run(old, 'REPLICAOF', to.container?.ip ?? '', String(to.port));
     const mender = new Mender(bed.monitor);
     try {
       // The two may take each other's stream: then it is not their link that is wrong, but that there is no master.
@@ -156,7 +156,7 @@ onServers('redis:8.0', (image) => {
     const old = headOf(t);
     await run(
       'docker',
-      ['exec', '-d', old.container.id, 'redis-cli', '-p', String(old.port), 'DEBUG', 'SLEEP', '12'],
+      ['exec', '-d', containerOf(old).id, 'redis-cli', '-p', String(old.port), 'DEBUG', 'SLEEP', '12'],
       { timeoutMs: 10_000 },
     );
     await bed.see(t.id, 'the master is silent', 10_000, ({ nodes }) =>
@@ -178,7 +178,7 @@ onServers('redis:8.0', (image) => {
     await killNodes(bed.monitor, [old.id], work());
     await bed.monitor.askAll(t.id);
     // As when our window dies at this moment, and somebody starts what is stopped.
-    const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', old.container.id]));
+    const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', containerOf(old).id]));
     await promote(bed.monitor, t.id, replica?.id ?? '', 'promote', started);
     await keepsAll(t);
     expect(bed.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
@@ -192,7 +192,7 @@ onServers('redis:8.0', (image) => {
     await bed.run(old, 'WAIT', '2', '5000');
     const cli = (at: NodeSnapshot, ...words: string[]) => [
       'exec',
-      at.container.id,
+      containerOf(at).id,
       'redis-cli',
       '-p',
       String(at.port),
@@ -203,9 +203,9 @@ onServers('redis:8.0', (image) => {
       promote(bed.monitor, t.id, replica.id, 'promote', work(onStep));
     const stateOfOld = async () => {
       await bed.monitor.relist();
-      return bed.get(t.id).nodes.find(({ id }) => id === old.id)?.container.state;
+      return bed.get(t.id).nodes.find(({ id }) => id === old.id)?.container?.state;
     };
-    execFileSync('docker', ['pause', old.container.id]);
+    execFileSync('docker', ['pause', containerOf(old).id]);
     await bed.monitor.askAll(t.id);
 
     may('-replicaof');
@@ -224,8 +224,8 @@ onServers('redis:8.0', (image) => {
   test('a replica that is still empty cannot replace a master that does not respond', async () => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
-    execFileSync('docker', ['pause', headOf(t).container.id]);
-    execFileSync('docker', ['restart', ...replicasOf(t).map(({ container }) => container.id)]);
+    execFileSync('docker', ['pause', containerOf(headOf(t)).id]);
+    execFileSync('docker', ['restart', ...replicasOf(t).map(({ container }) => container?.id ?? '')]);
     const now = await bed.see(t.id, 'both replicas wait for their master', 20_000, (s) => {
       const waiting = s.nodes.filter(
         ({ answer }) =>
@@ -238,7 +238,7 @@ onServers('redis:8.0', (image) => {
     expect(planFailover(now)).toMatchObject({ kind: 'cannot', promotions: [] });
     const [replica] = replicasOf(t);
     await expect(promote(bed.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow();
-    execFileSync('docker', ['unpause', headOf(t).container.id]);
+    execFileSync('docker', ['unpause', containerOf(headOf(t)).id]);
     await keepsAll(t);
   });
 
@@ -256,7 +256,7 @@ onServers('redis:8.0', (image) => {
     monitor.relist = async () => {
       await relist();
       const current = monitor.store.findNode(id)?.node.container;
-      if (isAway || current?.state !== 'running' || current.id === container.id) return;
+      if (isAway || current?.state !== 'running' || current.id === container?.id) return;
       isAway = true;
       Date.now = () => now() + ms;
       throw new Error('the engine is away');
@@ -270,7 +270,7 @@ onServers('redis:8.0', (image) => {
       Date.now = now;
     }
     expect(isAway).toBe(true);
-    expect(bed.get(t.id).nodes.find((n) => n.id === id)?.container.id).not.toBe(container.id);
+    expect(bed.get(t.id).nodes.find((n) => n.id === id)?.container?.id).not.toBe(container?.id);
     await keepsAll(t);
   });
 
@@ -313,6 +313,6 @@ test('a recreated server that exits is reported at once, in its own words', asyn
   const t = await create('replication', 'redis:8.0');
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');
-  execFileSync('docker', ['exec', replica.container.id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
+  execFileSync('docker', ['exec', containerOf(replica).id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
   await expect(recreateNode(bed.monitor, t, recreation(replica), work())).rejects.toThrow('Bad directive');
 });

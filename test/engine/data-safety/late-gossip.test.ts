@@ -31,7 +31,7 @@ async function migratePartly(from: NodeSnapshot, to: NodeSnapshot, slots: readon
     await bed.run(to, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', String(source));
     await bed.run(from, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', String(target));
     const key = String(await bed.run(from, 'CLUSTER', 'GETKEYSINSLOT', slot, '1'));
-    await bed.run(from, 'MIGRATE', to.container.ip ?? '', String(to.port), key, '0', '5000');
+    await bed.run(from, 'MIGRATE', to.container?.ip ?? '', String(to.port), key, '0', '5000');
   }
 }
 

@@ -7,7 +7,7 @@ import { LockLost } from '../../../src/domain/operation-context';
 import { openSlots } from '../../../src/domain/slots/slot-owners';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { pauseNodes, restartNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
@@ -41,7 +41,7 @@ onEveryServer('redis:8.0', (image) => {
       work(),
     );
     await seen(migrations, t.id, (p) => p.keysDone > 1000);
-    execFileSync('docker', ['pause', to.container.id]);
+    execFileSync('docker', ['pause', containerOf(to).id]);
     // Some are on their way: the source has given up waiting for them, and the target will read them.
     await sleep(3000);
     const connection = await bed.monitor.connectionTo(from.id);
@@ -52,7 +52,7 @@ onEveryServer('redis:8.0', (image) => {
       left.map((key, i) => (i % 2 === 0 ? ['DEL', key] : ['SET', key, 'changed'])),
       20_000,
     );
-    execFileSync('docker', ['unpause', to.container.id]);
+    execFileSync('docker', ['unpause', containerOf(to).id]);
     expect(await moving).toMatchObject({ outcome: 'done', slotsMoved: 1 });
     const values = await (await bed.monitor.connectionTo(to.id)).batch(
       left.map((key) => ['GET', key]),
@@ -73,7 +73,7 @@ onEveryServer('redis:8.0', (image) => {
       timeoutMs,
     ) {
       const replies = await batch.call(this, commands, timeoutMs);
-      if (commands.flat().includes('MIGRATING')) execFileSync('docker', ['pause', to.container.id]);
+      if (commands.flat().includes('MIGRATING')) execFileSync('docker', ['pause', containerOf(to).id]);
       return replies;
     });
     const move = moveOf(from, to, [moved]);
@@ -90,7 +90,7 @@ onEveryServer('redis:8.0', (image) => {
     );
     spy.mockRestore();
     await fillSlot(bed, successor, own, 100);
-    execFileSync('docker', ['unpause', to.container.id]);
+    execFileSync('docker', ['unpause', containerOf(to).id]);
     await moving;
     await bed.see(t.id, 'it is a replica', 30_000, ({ nodes }) =>
       nodes.some((n) => n.id === to.id && observedRole(n) === 'replica'),
@@ -119,7 +119,7 @@ onEveryServer('redis:8.0', (image) => {
       ['CLUSTER', 'GETKEYSINSLOT', String(slot), '50000'],
       20_000,
     )) as string[];
-    const way = [to.container.ip ?? '', String(to.port), '', '0', '20000', 'REPLACE'];
+    const way = [to.container?.ip ?? '', String(to.port), '', '0', '20000', 'REPLACE'];
     await connection.run(['MIGRATE', ...way, 'KEYS', ...left], 20_000);
     await finishMigration(bed.monitor, migrations, t.id, work());
     expect(await bed.run(to, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot))).toBe(50_000);

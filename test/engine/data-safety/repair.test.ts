@@ -3,6 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import type { Repair } from '../../../src/domain/repair/repair';
 import { keySlot } from '../../../src/domain/slots/key-slot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
@@ -23,7 +24,7 @@ async function emptyMaster(breakLink: readonly string[]) {
   await put(master, 100);
   await keepsAll(t);
   for (const replica of replicasOf(t)) await bed.run(replica, ...breakLink);
-  execFileSync('docker', ['restart', master.container.id]);
+  execFileSync('docker', ['restart', containerOf(master).id]);
   await bed.monitor.refresh();
   await bed.see(t.id, 'an empty master', 20_000, ({ nodes }) =>
     nodes.some(({ id, answer }) => id === master.id && answer.kind === 'data' && answer.server.keys === 0),
@@ -66,7 +67,7 @@ test('a second master that accepts a write after the repair was planned stays ma
   const second = node(t, (n) => n !== headOf(t));
   await bed.run(second, 'REPLICAOF', 'NO', 'ONE');
   const repair: Repair = { kind: 'repoint', replicas: [second.id], master: headOf(t).id };
-  const write = ['exec', second.container.id, 'redis-cli', '-p', String(second.port), 'SET', 'late', 'v'];
+  const write = ['exec', containerOf(second).id, 'redis-cli', '-p', String(second.port), 'SET', 'late', 'v'];
   const late = work(() => execFileSync('docker', write));
   const plan = agreed(await mender.plan(t.id, repair));
   await expect(runRepair(mender, t.id, plan, late)).rejects.toThrow('is itself a master');
@@ -95,7 +96,7 @@ test('a key that a client creates on the target after the keys were counted retu
   const plan = agreed(await mender.plan(t.id, { kind: 'closeSlots', slots: [slot, slot + 1] }));
   const write = [
     'exec',
-    owner.container.id,
+    containerOf(owner).id,
     'redis-cli',
     '-c',
     '-p',

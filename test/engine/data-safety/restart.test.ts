@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../src/docker/files';
 import { render, type Text } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import {
   killNodes,
@@ -58,7 +58,7 @@ onServers('redis:8.0', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const master = headOf(t);
-    const dies = faultAt(/^Restarting/, () => execFileSync('docker', ['kill', master.container.id]));
+    const dies = faultAt(/^Restarting/, () => execFileSync('docker', ['kill', containerOf(master).id]));
     await restartNodes(bed.monitor, [master.id], dies);
     await keepsAll(t);
   });
@@ -71,10 +71,10 @@ onServers('redis:8.0', (image) => {
     await killNodes(bed.monitor, [master.id], work());
     // As a busy disk leaves it, whose last fsync was not over yet.
     const [engine, folder, path] = [await bed.engine(), '/data/appendonlydir', 'appendonly.aof.1.incr.aof'];
-    const file = await readPlainFile(engine, master.container.id, `${folder}/${path}`);
+    const file = await readPlainFile(engine, containerOf(master).id, `${folder}/${path}`);
     if (!file) throw new Error('no append-only file');
     const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
-    await putFiles(engine, master.container.id, folder, [{ ...file, path, content }]);
+    await putFiles(engine, containerOf(master).id, folder, [{ ...file, path, content }]);
     const remarks = await startNodes(bed.monitor, [master.id], work());
     expect(remarks.map(({ what }) => render(what))).toEqual([expect.stringContaining('had lost data')]);
     await keepsAll(t);
@@ -113,7 +113,7 @@ onServers('redis:8.0', (image) => {
     if (!next) throw new Error('no replica');
     // As a failover leaves it whose window dies: the third still follows the old master.
     await bed.run(next, 'REPLICAOF', 'NO', 'ONE');
-    await bed.run(old, 'REPLICAOF', next.container.ip ?? '', String(next.port));
+    await bed.run(old, 'REPLICAOF', next.container?.ip ?? '', String(next.port));
     await keepsAll(t);
     await killNodes(bed.monitor, [old.id], work());
     await startNodes(bed.monitor, [old.id], work());
@@ -129,7 +129,7 @@ onServers('redis:8.0', (image) => {
     if (!next || !third) throw new Error('no replicas');
     await bed.run(next, 'REPLICAOF', 'NO', 'ONE');
     for (const node of [old, third])
-      await bed.run(node, 'REPLICAOF', next.container.ip ?? '', String(next.port));
+      await bed.run(node, 'REPLICAOF', next.container?.ip ?? '', String(next.port));
     await keepsAll(t);
     await restartNodes(bed.monitor, [old.id], work());
     await keepsAll(t);
@@ -145,7 +145,7 @@ onServers('redis:8.0', (image) => {
     await put(headOf(t), 100);
     const [old, [next]] = [headOf(t), replicasOf(t)];
     const step = (what: Text) => {
-      if (render(what) === `${next?.name} is master`) execFileSync('docker', ['kill', old.container.id]);
+      if (render(what) === `${next?.name} is master`) execFileSync('docker', ['kill', containerOf(old).id]);
     };
     const failover = runFailover(bed.monitor, t.id, next?.id, { ...work(), step });
     await expect(failover).rejects.toThrow(`${old.name} stopped during the failover`);
@@ -195,7 +195,7 @@ test('an empty master is not started while one replica is paused and the other i
   await keepsAll(t);
   await pauseNodes(bed.monitor, [paused.id], work());
   await killNodes(bed.monitor, [master.id, empty.id], work());
-  execFileSync('docker', ['start', empty.container.id]);
+  execFileSync('docker', ['start', containerOf(empty).id]);
   await bed.see(t.id, 'the empty replica', 20_000, ({ nodes }) =>
     nodes.some((n) => n.id === empty.id && observedRole(n) === 'replica'),
   );
@@ -213,7 +213,7 @@ test('a master that dies while other nodes are started does not come back empty 
   await keepsAll(t);
   await killNodes(bed.monitor, [replica.id], work());
   const dies = faultAt(new RegExp(`^Starting ${replica.name}$`), () =>
-    execFileSync('docker', ['kill', master.container.id]),
+    execFileSync('docker', ['kill', containerOf(master).id]),
   );
   await startNodes(bed.monitor, [replica.id, master.id], dies);
   await startNodes(bed.monitor, [master.id], work());
@@ -226,11 +226,11 @@ test('a cluster node starts again although it died before it knew the shard id o
   if (!replica) throw new Error('no replica');
   await killNodes(bed.monitor, [replica.id], work());
   const engine = await bed.engine();
-  const file = await readPlainFile(engine, replica.container.id, '/data/nodes.conf');
+  const file = await readPlainFile(engine, containerOf(replica).id, '/data/nodes.conf');
   if (!file) throw new Error('no nodes.conf');
   const content = String(file.content).replace(/\w{40} slave/, `${'f'.repeat(40)} slave`);
   expect(content).not.toBe(String(file.content));
-  await putFiles(engine, replica.container.id, '/data', [{ ...file, content }]);
+  await putFiles(engine, containerOf(replica).id, '/data', [{ ...file, content }]);
   await startNodes(bed.monitor, [replica.id], work());
   await expect
     .poll(() => bed.run(replica, 'CLUSTER', 'INFO'), { timeout: 20_000 })

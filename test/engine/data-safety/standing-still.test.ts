@@ -1,4 +1,5 @@
 // @module-tag all
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,6 +10,7 @@ import { pauseContainer, unpauseContainer } from '../../../src/docker/containers
 import { Failure } from '../../../src/domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
+import { containerOf } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { fill } from '../../bench/reshard/slot-data';
@@ -257,9 +259,9 @@ async function befall(
   if (who && what === 'stops') return void (await killNodes(bed.monitor, [who.id], work()));
   if (who) {
     const engine = await bed.engine();
-    await pauseContainer(engine, who.container.id);
+    await pauseContainer(engine, containerOf(who).id);
     await over;
-    return unpauseContainer(engine, who.container.id);
+    return unpauseContainer(engine, containerOf(who).id);
   }
   if (what === 'stands still') relay.standStill(over);
   else relay.shut();

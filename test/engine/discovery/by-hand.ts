@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { isIgnored } from '../../../src/monitor/discovery/discovery';
 import type { SecretStore } from '../../../src/monitor/discovery/saved-logins';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
@@ -143,21 +144,21 @@ export class ByHand {
         await this.until('everything is examined', async () => !monitor.discovery.busy);
         await monitor.refresh();
       }
-      const shown = this.topologies(monitor).flatMap(({ nodes }) => nodes.map((n) => n.container.name));
+      const shown = this.topologies(monitor).flatMap(({ nodes }) => nodes.map((n) => containerOf(n).name));
       return servers.filter((name) => !shown.includes(name)).join() || true;
     });
   }
 
   /** The topologies that include a container created here. */
   topologies(monitor = this.monitor): TopologySnapshot[] {
-    const isMine = (n: NodeSnapshot) => n.container.name.startsWith(this.prefix);
+    const isMine = (n: NodeSnapshot) => containerOf(n).name.startsWith(this.prefix);
     return monitor.store.topologies.filter((t) => t.nodes.some(isMine));
   }
 
   /** The topology that includes this container. */
   of(name: string, monitor = this.monitor): TopologySnapshot {
     const found = this.topologies(monitor).filter((t) =>
-      t.nodes.some((n) => n.container.name === this.name(name)),
+      t.nodes.some((n) => n.container?.name === this.name(name)),
     );
     const [one] = found;
     if (!one || found.length > 1) throw new Error(`${name} is in ${found.length} topologies`);
@@ -165,7 +166,7 @@ export class ByHand {
   }
 
   node(name: string, monitor = this.monitor): NodeSnapshot {
-    const node = this.of(name, monitor).nodes.find((n) => n.container.name === this.name(name));
+    const node = this.of(name, monitor).nodes.find((n) => n.container?.name === this.name(name));
     if (!node) throw new Error(`no node ${name}`);
     return node;
   }
@@ -178,9 +179,9 @@ export class ByHand {
           ? answer.replication.role
           : answer.kind === 'unreachable'
             ? answer.reason
-            : container.state === 'running'
+            : container?.state === 'running'
               ? answer.kind
-              : container.state;
+              : container?.state;
       return `${name.replace(`${this.prefix}-`, '')} ${state}`;
     });
   }

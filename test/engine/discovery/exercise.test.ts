@@ -209,7 +209,7 @@ test('a master that stops stays in its topology, which knows its new master', as
   hand.monitor.attention('test', 'all');
   const before = hand.of('master');
   await hand.docker('stop', hand.name('7002'));
-  await hand.until('it shows as stopped', async () => hand.node('7002').container.state === 'exited');
+  await hand.until('it shows as stopped', async () => hand.node('7002').container?.state === 'exited');
   expect(hand.of('7002').id).toBe(hand.of('7000').id);
   // A window that never saw it run knows it by the id in its own file.
   const other = hand.newLab();

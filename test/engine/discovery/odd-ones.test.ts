@@ -188,7 +188,7 @@ test('several servers in one container are nodes of their own', async () => {
     hand
       .topologies()
       .flatMap((t) => t.nodes)
-      .filter((n) => n.container.name === hand.name('many'));
+      .filter((n) => n.container?.name === hand.name('many'));
   expect(
     all()
       .map((n) => n.name)
@@ -201,7 +201,7 @@ test('several servers in one container are nodes of their own', async () => {
   await hand.until('two are one topology', async () =>
     hand
       .topologies()
-      .some((t) => t.nodes.length === 2 && t.nodes.every((n) => n.container.name === hand.name('many'))),
+      .some((t) => t.nodes.length === 2 && t.nodes.every((n) => n.container?.name === hand.name('many'))),
   );
   monitor.attention('test', undefined);
   const other = hand.newLab();

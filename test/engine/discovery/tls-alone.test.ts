@@ -1,10 +1,12 @@
 // @module-tag docker
+
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { foundCliCommand } from '../../../src/app/redis-cli';
 import { exec } from '../../../src/docker/exec';
 import { nodeHealth } from '../../../src/domain/node-health';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { newAuthority } from '../../../src/operations/tls/authority';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
@@ -117,7 +119,7 @@ test('its own redis-cli comes in with the files of its container', async () => {
   const node = hand.node('r');
   const entrance = { login: undefined, tls: monitor.discovery.tlsFilesOf(node) };
   const engine = await monitor.connect();
-  const said = await exec(engine, node.container.id, [...foundCliCommand(node, false, entrance), 'PING']);
+  const said = await exec(engine, containerOf(node).id, [...foundCliCommand(node, false, entrance), 'PING']);
   expect(said.stdout).toContain('NOAUTH');
 });
 

@@ -17,7 +17,7 @@ import { Cancelled } from '../../../src/domain/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { topologyStructure } from '../../../src/domain/topology';
+import { containerOf, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { ClientConnections, removeKeys } from '../../../src/operations/drill/drill-client';
 import { drill } from '../../../src/operations/drill/run-drill';
@@ -110,7 +110,7 @@ describe('a replication group', () => {
     expect(result.felt[0]?.waits.length).toBeGreaterThan(1);
     expect(result.masterAfter).toBe(master.name);
     await expectWell(t);
-    expect(masterOf(bed.get(t.id)).container.ip).toBe(master.container.ip);
+    expect(masterOf(bed.get(t.id)).container?.ip).toBe(master.container?.ip);
   });
 
   test('who will not wait until all is well gets what was measured', async () => {
@@ -175,7 +175,7 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
   const engine = await bed.engine();
   const settings = async () => [
     await bed.run(master, 'CONFIG', 'GET', 'save'),
-    await processLimit(engine, master.container.id),
+    await processLimit(engine, containerOf(master).id),
   ];
   const before = await settings();
   const result = await run(t, master, 'cannotSave');

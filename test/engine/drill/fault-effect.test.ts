@@ -5,6 +5,7 @@ import { FAULTS, type Fault } from '../../../src/domain/drill/faults';
 import { NEVER } from '../../../src/domain/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { FaultWitness } from '../../../src/operations/drill/fault-witness';
 import { drill, planPossibleDrill } from '../../../src/operations/drill/run-drill';
 import { Bed, lookAt, quickFailover, work } from '../create/bed';
@@ -83,7 +84,7 @@ test('"slow" takes effect on Redis 7.0', async () => {
 test('a drill fails when somebody else ends its fault', async () => {
   let isUnpaused = false;
   const report = (): void => {
-    if (!isUnpaused) execFileSync('docker', ['unpause', headOf(t).container.id]);
+    if (!isUnpaused) execFileSync('docker', ['unpause', containerOf(headOf(t)).id]);
     isUnpaused = true;
   };
   await expect(drill(bed.monitor, t.id, headOf(t).id, 'freeze', { ...work(), report })).rejects.toThrow(

@@ -1,4 +1,5 @@
 // @module-tag docker
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Endpoint, resolveEndpoint } from '../../../src/docker/endpoint';
 import { openTunnel } from '../../../src/docker/exec';
 import { Failure } from '../../../src/domain/failure';
+import { containerOf } from '../../../src/domain/topology';
 import { startNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { copyImage } from '../../lab/engines/docker-at';
@@ -60,7 +62,7 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
     const [master, replica] = made.nodes;
     if (!master || !replica) throw new Error('no nodes');
 
-    const tunnel = await openTunnel(engine, master.container.id, master.port);
+    const tunnel = await openTunnel(engine, containerOf(master).id, master.port);
     tunnel.write('PING\r\n');
     const [said] = (await new Promise<Buffer>((heard) => tunnel.once('data', heard)))
       .toString()
@@ -69,8 +71,8 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
     tunnel.destroy();
 
     // Nobody lists: the engine's own events tell.
-    await engine.docker.getContainer(replica.container.id).kill();
-    const stateOf = (name: string) => bed.get(made.id).nodes.find((n) => n.name === name)?.container.state;
+    await engine.docker.getContainer(containerOf(replica).id).kill();
+    const stateOf = (name: string) => bed.get(made.id).nodes.find((n) => n.name === name)?.container?.state;
     await bed.see(made.id, 'a killed container', 5000, () => stateOf(replica.name) === 'exited');
     await startNodes(bed.monitor, [replica.id], work());
     await bed.see(made.id, 'it runs again', 5000, () => stateOf(replica.name) === 'running');

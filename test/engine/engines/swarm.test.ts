@@ -73,7 +73,8 @@ test('one operation at a time has a lease, whatever machine it asks', async () =
   expect(await listLeaseVolumes(engine, 'orders')).toEqual([]);
 }, 60_000);
 
-const machinesOf = (nodes: readonly NodeSnapshot[]) => nodes.map(({ container }) => container.machine).sort();
+const machinesOf = (nodes: readonly NodeSnapshot[]) =>
+  nodes.map(({ container }) => container?.machine).sort();
 
 const mastersOf = ({ nodes }: TopologySnapshot) => nodes.filter((node) => observedRole(node) === 'master');
 
@@ -133,7 +134,7 @@ test('clients feel drills that disconnect a master on another machine, which kee
     expect(result, fault).toMatchObject({ felt: [{ lost: 0 }], trouble: undefined });
     expect(longestWait(result.felt), fault).toBeGreaterThan(fault === 'cutOff' ? 3000 : 250);
     await bed.monitor.refresh();
-    expect(master(bed.get(made.id), 0).container.ip).toBe(container.ip);
+    expect(master(bed.get(made.id), 0).container?.ip).toBe(container?.ip);
   }
   await removeTopology(bed.monitor, made.id, work());
 }, 240_000);
@@ -190,7 +191,7 @@ test('the replica of a removed master follows a master on another machine', asyn
   const { shards } = topologyStructure(bed.get(made.id));
   expect(shards.map(({ replicas }) => replicas.length).sort()).toEqual([1, 2]);
   for (const shard of shards)
-    expect(machinesOf(shard.replicas)).not.toContain(shard.master?.container.machine);
+    expect(machinesOf(shard.replicas)).not.toContain(shard.master?.container?.machine);
   await removeTopology(bed.monitor, made.id, work());
 }, 180_000);
 
@@ -206,7 +207,7 @@ test('a machine that falls silent is one event within seconds; what is removed m
   await machine?.unplug();
   // Three seconds if the processors are free. Without asking the engine at once, it takes thirty.
   await bed.see(id, 'the machine is away', 12_000, ({ nodes }) =>
-    nodes.some(({ container }) => container.machineIsAway),
+    nodes.some(({ container }) => container?.machineIsAway),
   );
   expect(events()).toEqual(['machine-2 is not responding: 1 replica']);
   await machine?.plugIn();
@@ -234,10 +235,10 @@ test('a cluster serves all slots while a machine is switched off, which then tak
 
   const machine = swarm.machines[2];
   if (!machine) throw new Error('no machine');
-  const lost = nodes.filter(({ container }) => container.machine === machine.name).map((node) => node.id);
+  const lost = nodes.filter(({ container }) => container?.machine === machine.name).map((node) => node.id);
   await machine.fail();
   await bed.see(id, 'all slots served by the other machines', 60_000, (now) => {
-    const silent = now.nodes.filter(({ container }) => container.machineIsAway).map((node) => node.id);
+    const silent = now.nodes.filter(({ container }) => container?.machineIsAway).map((node) => node.id);
     return silent.join() === lost.join() && slotOwners(now).unservedCount === 0;
   });
 
@@ -257,7 +258,7 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   await machine.recover();
   await late.see(id, 'it takes part', 60_000, ({ nodes }) => nodes.length === 6);
   late.monitor.dispose();
-  const isBack = ({ nodes }: TopologySnapshot) => nodes.every(({ container }) => !container.machineIsAway);
+  const isBack = ({ nodes }: TopologySnapshot) => nodes.every(({ container }) => !container?.machineIsAway);
   await bed.see(id, `${machine.name} is back`, 60_000, isBack);
   await mendFinding('machine-stopped');
   await bed.see(id, 'its nodes are replicas', 60_000, (now) =>
@@ -271,12 +272,12 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   expect(machinesOf(mastersOf(bed.get(id)))).toEqual(['machine-1', 'machine-2', 'machine-3']);
   mender.dispose();
 
-  const victim = mastersOf(bed.get(id)).find(({ container }) => container.machine === machine.name);
+  const victim = mastersOf(bed.get(id)).find(({ container }) => container?.machine === machine.name);
   const steps = { ...work(), report() {} };
   const result = await drill(bed.monitor, id, victim?.id ?? '', 'machine', steps);
   expect(result).toMatchObject({ rescue: { kind: 'failover' }, trouble: undefined });
   expect(result.masterAfter).not.toBe(victim?.name);
-  expect(bed.get(id).nodes.map(({ container }) => container.state)).toEqual(Array(6).fill('running'));
+  expect(bed.get(id).nodes.map(({ container }) => container?.state)).toEqual(Array(6).fill('running'));
   await removeTopology(bed.monitor, id, work());
   expect(await bed.leftovers(id)).toEqual([]);
 }, 500_000);
@@ -302,7 +303,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
 
   await swarm.manager.fail();
   await bed.see(id, 'all slots served by the other machines', 60_000, (t) => {
-    const left = t.nodes.filter(({ container }) => !container.machineIsAway);
+    const left = t.nodes.filter(({ container }) => !container?.machineIsAway);
     return (
       left.length === 4 &&
       slotOwners(t).unservedCount === 0 &&
@@ -313,7 +314,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   await expect(removeInAnyCase(app, await now(), work())).rejects.toThrow('no working manager');
 
   await swarm.manager.recover();
-  await bed.see(id, 'the manager is back', 60_000, (t) => t.nodes.every((n) => !n.container.machineIsAway));
+  await bed.see(id, 'the manager is back', 60_000, (t) => t.nodes.every((n) => !n.container?.machineIsAway));
   await deleteBackupsOf(app, await now());
   await removeInAnyCase(app, await now(), work());
   expect(await bed.leftovers(id)).toEqual([]);

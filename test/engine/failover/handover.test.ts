@@ -6,7 +6,7 @@ import { planFailover } from '../../../src/domain/failover/plan-failover';
 import { Cancelled, errorMessage, Failure } from '../../../src/domain/failure';
 import { parseInfo } from '../../../src/domain/parse/info';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
-import { observedRole, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { promote } from '../../../src/operations/failover/promote';
 import { execute, runFailover } from '../../../src/operations/failover/run-failover';
@@ -48,7 +48,7 @@ const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
 
 /** Drops every packet that comes from one node at another, as a network fault between the two would. */
 async function cutOff(at: NodeSnapshot, from: NodeSnapshot): Promise<{ mend(): Promise<void> }> {
-  const { State } = await (await bed.engine()).docker.getContainer(at.container.id).inspect();
+  const { State } = await (await bed.engine()).docker.getContainer(containerOf(at).id).inspect();
   const rule = (verb: string) =>
     run('nsenter', [
       '-t',
@@ -58,7 +58,7 @@ async function cutOff(at: NodeSnapshot, from: NodeSnapshot): Promise<{ mend(): P
       verb,
       'INPUT',
       '-s',
-      from.container.ip ?? '',
+      from.container?.ip ?? '',
       '-j',
       'DROP',
     ]);

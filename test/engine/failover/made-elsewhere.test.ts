@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { nodeRef } from '../../../src/domain/failover/failover-plan';
 import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { rejoinAsReplicas } from '../../../src/operations/failover/rejoin-as-replica';
 import { StepLog } from '../../../src/operations/failover/switch-roles';
@@ -49,7 +49,7 @@ async function promoted(own: boolean) {
   await hand.docker('kill', hand.name(master));
   await hand.until('killed', async () => {
     await hand.monitor.refresh();
-    return hand.node(master).container.state === 'exited';
+    return hand.node(master).container?.state === 'exited';
   });
   const { id } = hand.of(master);
   const outcome = await promote(hand.monitor, id, hand.node(replica).id, 'promote', work());
@@ -69,7 +69,7 @@ test('a stopped server is told to follow another in its own configuration file, 
   );
   const nodes = ids.map((id, i) => {
     const node = observed(i, { kind: 'notRunning', since: 0 });
-    return { ...node, container: { ...node.container, id, state: 'exited' as const } };
+    return { ...node, container: { ...containerOf(node), id, state: 'exited' as const } };
   });
   const master = { id: 'm', name: 'm', ip: '127.0.0.1', port: 1 };
   await hand.monitor.connect();

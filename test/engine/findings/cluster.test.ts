@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { observedRole, selfPeer } from '../../../src/domain/topology';
+import { containerOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { gatherEvidence } from '../../../src/monitor/collect-evidence';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { DOCKER } from '../core';
@@ -94,7 +94,7 @@ test('clients need not reach the container’s address if redirections name anot
     doubtfulSlots: [],
     certified: false,
   };
-  const hidden = { ...at(0), container: { ...at(0).container, ip: '127.254.254.254' } };
+  const hidden = { ...at(0), container: { ...containerOf(at(0)), ip: '127.254.254.254' } };
   expect((await gatherEvidence(hidden, undefined, round)).addressReachable).toBe(true);
 });
 
@@ -160,7 +160,7 @@ test('a node that left the cluster', async () => {
     repair: { kind: 'reintroduceNodes', nodes: [at(5).id] },
   });
   for (let i = 0; i < 5; i++) await say(i, 'FORGET', idOf(5));
-  await say(5, 'MEET', at(4).container.ip ?? '', String(at(4).port));
+  await say(5, 'MEET', at(4).container?.ip ?? '', String(at(4).port));
   // It knows whom to follow a moment after they met.
   for (let tries = 0; ; tries++) {
     try {
@@ -175,7 +175,7 @@ test('a node that left the cluster', async () => {
 }, 120_000);
 
 test('a node that is cut off from its network', { ...DOCKER, timeout: 120_000 }, async () => {
-  const { networkName = '', name, ip = '' } = at(1).container;
+  const { networkName = '', name, ip = '' } = containerOf(at(1));
   await docker('network', 'disconnect', networkName, name);
   // That its master has no replica now is a consequence, and ends with the same repair.
   const [found] = await watch.expect(id, ['cut-off'], 30_000);
@@ -186,8 +186,8 @@ test('a node that is cut off from its network', { ...DOCKER, timeout: 120_000 },
 });
 
 test('a master and its replica are away', async () => {
-  await docker('stop', '-t', '1', at(1).container.name, at(0).container.name);
-  await bed.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container.state === 'exited');
+  await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(0)).name);
+  await bed.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const found = await watch.expect(id, ['owner-away', 'refuses-all'], 30_000);
   const away = found.find((f) => f.rule === 'owner-away');
   expect(away?.remedy).toEqual({ kind: 'action', repair: { kind: 'startNodes', nodes: [at(0).id] } });
@@ -207,43 +207,43 @@ test('a master and its replica are away', async () => {
     [2, 4].map((i) => `passed: Every replica is connected to ${at(i).name} …`),
   );
   expect(checks[4]?.evidence.slice(1)).toEqual([
-    `${at(0).container.ip}:${at(0).port} with 5461 slots: master,fail`,
+    `${at(0).container?.ip}:${at(0).port} with 5461 slots: master,fail`,
     `not asked: ${at(0).name}, ${at(1).name}`,
   ]);
-  await docker('start', at(0).container.name, at(1).container.name);
-  await bed.see(id, 'started', 8000, (t) => t.nodes[1]?.container.state === 'running');
+  await docker('start', containerOf(at(0)).name, containerOf(at(1)).name);
+  await bed.see(id, 'started', 8000, (t) => t.nodes[1]?.container?.state === 'running');
   await wellAgain();
 }, 120_000);
 
 test('a master that was killed is what its successor lacks as a replica', async () => {
   const dead = bed.get(id).nodes.find((n) => observedRole(n) === 'master') as NodeSnapshot;
-  await docker('kill', dead.container.name);
+  await docker('kill', containerOf(dead).name);
   const [found] = await watch.expect(id, ['bare-master'], 30_000);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'startNodes', nodes: [dead.id] } });
-  await docker('start', dead.container.name);
+  await docker('start', containerOf(dead).name);
   await wellAgain();
 }, 120_000);
 
 test('the majority of the masters is lost', async () => {
   const masters = bed.get(id).nodes.filter((n) => observedRole(n) === 'master');
-  const names = masters.slice(0, 2).map((n) => n.container.name);
+  const names = masters.slice(0, 2).map((n) => containerOf(n).name);
   await docker('kill', ...names);
   await bed.see(
     id,
     'stopped',
     8000,
-    (t) => t.nodes.filter((n) => n.container.state === 'exited').length === 2,
+    (t) => t.nodes.filter((n) => n.container?.state === 'exited').length === 2,
   );
   const [found] = await watch.expect(id, ['lost-majority'], 30_000);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'takeOver' } });
   await docker('start', ...names);
-  await bed.see(id, 'started', 8000, (t) => t.nodes.every((n) => n.container.state === 'running'));
+  await bed.see(id, 'started', 8000, (t) => t.nodes.every((n) => n.container?.state === 'running'));
   await wellAgain();
 }, 120_000);
 
 test('a node that is gone for good', async () => {
   const replica = bed.get(id).nodes.find((n) => observedRole(n) === 'replica');
-  await docker('rm', '-fv', replica?.container.name ?? '');
+  await docker('rm', '-fv', replica?.container?.name ?? '');
   await bed.see(id, 'gone', 8000, (t) => t.nodes.length === 5);
   const found = await watch.expect(id, ['leftovers'], 30_000);
   expect(found[0]?.remedy).toMatchObject({

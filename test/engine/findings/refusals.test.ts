@@ -4,6 +4,7 @@ import { describeNode } from '../../../src/domain/describe';
 import { causesIn, repairableFindings } from '../../../src/domain/findings/rule';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
 import { NodeConnection } from '../../../src/redis/connection';
 import { CORE } from '../core';
@@ -40,7 +41,8 @@ async function status(): Promise<Diagnosis & { causes: string[] }> {
 
 const WAIT = { timeout: 20_000 };
 const set = (node: NodeSnapshot, ...pairs: string[]) => bed.run(node, 'CONFIG', 'SET', ...pairs);
-const shell = (node: NodeSnapshot, script: string) => docker('exec', node.container.name, 'sh', '-c', script);
+const shell = (node: NodeSnapshot, script: string) =>
+  docker('exec', containerOf(node).name, 'sh', '-c', script);
 const write = () => bed.run(master, 'SET', 'key', 'value').catch(String);
 const healthyAgain = () => expect.poll(async () => (await status()).health.level, WAIT).toBe('ok');
 
@@ -170,10 +172,10 @@ test('a server that is loading is left to finish', async () => {
 
 test('a node that exits at its start is quoted without its secrets, even if nothing else runs', async () => {
   await shell(master, 'echo requirepas s3cret >> /data/redis.conf');
-  await docker('restart', master.container.name);
-  await docker('wait', master.container.name);
+  await docker('restart', containerOf(master).name);
+  await docker('wait', containerOf(master).name);
   await expect.poll(async () => (await status()).causes, WAIT).toEqual(['exited']);
-  await docker('stop', replica.container.name);
+  await docker('stop', containerOf(replica).name);
   const diagnosis = await status();
   expect(render(diagnosis.health.sentence)).toContain(`${master.name} exited: it does not know a setting`);
   expect(diagnosis.findings[0]?.evidence[0]?.words).toContain("'requirepas •••'");

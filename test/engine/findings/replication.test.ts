@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { CORE, DOCKER } from '../core';
 import { Bed } from '../create/bed';
 import { docker } from './docker';
@@ -30,17 +31,17 @@ const follow = (node: NodeSnapshot, host: string | undefined, port: number) =>
   bed.run(node, 'REPLICAOF', host ?? '', String(port));
 /** Commands that a server takes only from its own container. */
 const local = (node: NodeSnapshot, ...args: string[]) =>
-  docker('exec', node.container.name, 'redis-cli', '-p', String(node.port), ...args);
+  docker('exec', containerOf(node).name, 'redis-cli', '-p', String(node.port), ...args);
 const cutReplicas = () => bed.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
 const wellAgain = () => watch.expect(id, [], 30_000);
 
 test('a paused replica', async () => {
-  await docker('pause', two.container.name);
-  await bed.see(id, 'paused', 5000, (t) => t.nodes[2]?.container.state === 'paused');
+  await docker('pause', containerOf(two).name);
+  await bed.see(id, 'paused', 5000, (t) => t.nodes[2]?.container?.state === 'paused');
   const [found] = await watch.expect(id, ['paused']);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'unpauseNodes', nodes: [two.id] } });
-  await docker('unpause', two.container.name);
-  await bed.see(id, 'running', 5000, (t) => t.nodes[2]?.container.state === 'running');
+  await docker('unpause', containerOf(two).name);
+  await bed.see(id, 'running', 5000, (t) => t.nodes[2]?.container?.state === 'running');
   await wellAgain();
 });
 
@@ -55,8 +56,8 @@ test('a server that computes without end', async () => {
     expect(found?.severity).toBe('error');
     expect(String(found?.evidence[1]?.words)).toMatch(/^CPU: \d+ % of a core$/);
   } finally {
-    await docker('kill', two.container.name);
-    await docker('start', two.container.name);
+    await docker('kill', containerOf(two).name);
+    await docker('start', containerOf(two).name);
   }
   await wellAgain();
 });
@@ -85,18 +86,18 @@ test('the watch tells of it by itself, and that it is over', async () => {
 });
 
 test('a replica of a replica', async () => {
-  await follow(two, one.container.ip, one.port);
+  await follow(two, one.container?.ip, one.port);
   const [found] = await watch.expect(id, ['chained-replica']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
 });
 
 test('a replica of itself', async () => {
-  await follow(two, two.container.ip, two.port);
+  await follow(two, two.container?.ip, two.port);
   await watch.expect(id, ['link-to-itself']);
 });
 
 test('the right address and a wrong port', async () => {
-  await follow(two, master.container.ip, master.port + 1000);
+  await follow(two, master.container?.ip, master.port + 1000);
   await watch.expect(id, ['link-wrong-port']);
 });
 
@@ -106,12 +107,12 @@ test('an address where nobody is', async () => {
 });
 
 test('two replicas of each other', async () => {
-  await follow(one, two.container.ip, two.port);
-  await follow(two, one.container.ip, one.port);
+  await follow(one, two.container?.ip, two.port);
+  await follow(two, one.container?.ip, one.port);
   const found = await watch.expect(id, ['link-ring']);
   expect(found.map((f) => f.about).sort()).toEqual([one.id, two.id].sort());
-  await follow(one, master.container.ip, master.port);
-  await follow(two, master.container.ip, master.port);
+  await follow(one, master.container?.ip, master.port);
+  await follow(two, master.container?.ip, master.port);
   await wellAgain();
 });
 
@@ -119,7 +120,7 @@ test('two masters', CORE, async () => {
   await bed.run(two, 'REPLICAOF', 'NO', 'ONE');
   const [found] = await watch.expect(id, ['two-masters']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
-  await follow(two, master.container.ip, master.port);
+  await follow(two, master.container?.ip, master.port);
   await wellAgain();
 });
 
@@ -189,11 +190,11 @@ test('a master that would load an outdated append-only file', async () => {
 });
 
 test('a master that forgets and restarts by itself', DOCKER, async () => {
-  await docker('update', '--restart', 'always', master.container.name);
+  await docker('update', '--restart', 'always', containerOf(master).name);
   await set(master, 'appendonly', 'no');
   await bed.run(master, 'CONFIG', 'REWRITE');
   await watch.expect(id, ['forgetful-master']);
-  await docker('update', '--restart', 'no', master.container.name);
+  await docker('update', '--restart', 'no', containerOf(master).name);
   await set(master, 'appendonly', 'yes');
   await bed.run(master, 'CONFIG', 'REWRITE');
   await wellAgain();
@@ -210,7 +211,7 @@ test('a large server without a limit, on a machine that others use too', async (
   const large = Math.round(machine * 0.15);
   await set(one, 'proto-max-bulk-len', String(large * 2));
   // Room for a value that never comes: the server counts it, and no page of it is touched.
-  const socket = connect(one.container.publishedPort ?? 0, '127.0.0.1');
+  const socket = connect(one.container?.publishedPort ?? 0, '127.0.0.1');
   socket.write(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${large}\r\n`);
   try {
     const [found] = await watch.expect(id, ['unlimited-memory'], 30_000);
@@ -222,10 +223,10 @@ test('a large server without a limit, on a machine that others use too', async (
 });
 
 test('a port that another container has taken', async () => {
-  await docker('stop', '-t', '1', two.container.name);
-  await bed.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container.state === 'exited');
+  await docker('stop', '-t', '1', containerOf(two).name);
+  await bed.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container?.state === 'exited');
   const intruder = `t-intruder-${id.slice(0, 8)}`;
-  const port = String(two.container.publishedPort);
+  const port = String(two.container?.publishedPort);
   await docker(
     'run',
     '-d',
@@ -243,41 +244,43 @@ test('a port that another container has taken', async () => {
   } finally {
     await docker('rm', '-fv', intruder);
   }
-  await docker('start', two.container.name);
-  await bed.see(id, 'running', 8000, (t) => t.nodes[2]?.container.state === 'running');
+  await docker('start', containerOf(two).name);
+  await bed.see(id, 'running', 8000, (t) => t.nodes[2]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a master that is stopped', async () => {
-  await docker('stop', '-t', '1', master.container.name);
-  await bed.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container.state === 'exited');
+  await docker('stop', '-t', '1', containerOf(master).name);
+  await bed.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const [found] = await watch.expect(id, ['no-master']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [master.id] } });
-  await docker('start', master.container.name);
-  await bed.see(id, 'running', 8000, (t) => t.nodes[0]?.container.state === 'running');
+  await docker('start', containerOf(master).name);
+  await bed.see(id, 'running', 8000, (t) => t.nodes[0]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a container killed for its memory', DOCKER, async () => {
-  await docker('update', '--memory', '20m', '--memory-swap', '20m', one.container.name);
+  await docker('update', '--memory', '20m', '--memory-swap', '20m', containerOf(one).name);
   await bed.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
   // The kernel kills the server in the middle of it.
   await local(one, 'DEBUG', 'POPULATE', '2000000', 'k', '100').catch(() => undefined);
-  await bed.see(id, 'killed', 20_000, (t) => t.nodes[1]?.container.state === 'exited');
+  await bed.see(id, 'killed', 20_000, (t) => t.nodes[1]?.container?.state === 'exited');
   await watch.expect(id, ['out-of-memory']);
-  await docker('update', '--memory', '0', '--memory-swap', '-1', one.container.name).catch(() => undefined);
-  await docker('update', '--memory', '500m', '--memory-swap', '500m', one.container.name);
-  await docker('start', one.container.name);
-  await bed.see(id, 'running', 8000, (t) => t.nodes[1]?.container.state === 'running');
+  await docker('update', '--memory', '0', '--memory-swap', '-1', containerOf(one).name).catch(
+    () => undefined,
+  );
+  await docker('update', '--memory', '500m', '--memory-swap', '500m', containerOf(one).name);
+  await docker('start', containerOf(one).name);
+  await bed.see(id, 'running', 8000, (t) => t.nodes[1]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a container that keeps restarting', DOCKER, async () => {
-  await docker('exec', two.container.name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
-  await docker('update', '--restart', 'always', two.container.name);
-  await docker('restart', '-t', '1', two.container.name);
-  await bed.see(id, 'restarting', 30_000, (t) => t.nodes[2]?.container.state === 'restarting');
+  await docker('exec', containerOf(two).name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
+  await docker('update', '--restart', 'always', containerOf(two).name);
+  await docker('restart', '-t', '1', containerOf(two).name);
+  await bed.see(id, 'restarting', 30_000, (t) => t.nodes[2]?.container?.state === 'restarting');
   const [found] = await watch.expect(id, ['restarting'], 30_000);
   expect(found?.evidence[0]?.words).toContain('no-such-directive');
-  await docker('update', '--restart', 'no', two.container.name);
+  await docker('update', '--restart', 'no', containerOf(two).name);
 });

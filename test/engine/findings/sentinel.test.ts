@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { Bed } from '../create/bed';
 import { docker } from './docker';
 import { sentences, Watch } from './watch';
@@ -34,7 +35,7 @@ const setAll = async (option: string, value: string) => {
 };
 const wellAgain = () => watch.expect(id, [], 60_000);
 const monitor = (i: number, as: string, of: NodeSnapshot) =>
-  say(i, 'MONITOR', as, of.container.ip ?? '', String(of.port), '2');
+  say(i, 'MONITOR', as, of.container?.ip ?? '', String(of.port), '2');
 
 test('a quorum that cannot be had', async () => {
   await setAll('quorum', '5');
@@ -78,7 +79,7 @@ test('a sentinel that the others may not ask for its vote', async () => {
 test('a sentinel that announces a port on which it does not listen', async () => {
   await say(2, 'CONFIG', 'SET', 'announce-port', '1');
   const [found] = sentences(await watch.expect(id, ['sentinel-cannot-reach']));
-  expect(found).toContain(`cannot reach ${at(2).name}: it announces the address ${at(2).container.ip}:1`);
+  expect(found).toContain(`cannot reach ${at(2).name}: it announces the address ${at(2).container?.ip}:1`);
   await say(2, 'CONFIG', 'SET', 'announce-port', '0');
   await wellAgain();
 });
@@ -131,11 +132,11 @@ test('a replica that knows its master by another address', async () => {
   };
   // On the built-in engine, IPv6 connections come from 127.0.0.1. Sentinels would list the replicas under that address
   // as well, and never forget it.
-  for (const n of data) await bed.run(n, 'CONFIG', 'SET', 'replica-announce-ip', n.container.ip ?? '');
+  for (const n of data) await bed.run(n, 'CONFIG', 'SET', 'replica-announce-ip', n.container?.ip ?? '');
   // Every IPv4 address is an IPv6 address, too.
-  await follow(`::ffff:${node(0).container.ip}`);
+  await follow(`::ffff:${node(0).container?.ip}`);
   await watch.expect(id, ['two-addresses'], 30_000);
-  await follow(node(0).container.ip);
+  await follow(node(0).container?.ip);
   await wellAgain();
 });
 
@@ -163,10 +164,10 @@ test('a sentinel that names another master', async () => {
 }, 120_000);
 
 test('too few sentinels are there', async () => {
-  await docker('stop', '-t', '1', at(1).container.name, at(2).container.name);
+  await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(2)).name);
   const found = await watch.expect(id, ['no-quorum'], 30_000);
   expect(found[0]?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [at(1).id, at(2).id] } });
-  await docker('start', at(1).container.name, at(2).container.name);
+  await docker('start', containerOf(at(1)).name, containerOf(at(2)).name);
   await wellAgain();
 }, 120_000);
 
@@ -174,31 +175,31 @@ test('sentinels that cannot reach anybody fail over, again and again, a master t
   timeout: 150_000,
   tags: ['docker'],
 }, async () => {
-  const addresses = data.map((n) => n.container.ip ?? '');
+  const addresses = data.map((n) => n.container?.ip ?? '');
   try {
-    for (const s of sentinels) await cut(s.container.name, ...addresses);
+    for (const s of sentinels) await cut(containerOf(s).name, ...addresses);
     await watch.expect(id, ['ghost-failover'], 40_000);
     // Each comes to its opinion in its own time.
     await expect
       .poll(async () => (await watch.look(id))[0]?.nodes, { timeout: 30_000 })
       .toEqual(sentinels.map((s) => s.id));
   } finally {
-    for (const s of sentinels) await mendWire(s.container.name, ...addresses);
+    for (const s of sentinels) await mendWire(containerOf(s).name, ...addresses);
   }
   await wellAgain();
 });
 
 test('a sentinel that was paused', async () => {
-  await docker('pause', at(0).container.name);
+  await docker('pause', containerOf(at(0)).name);
   await new Promise((r) => setTimeout(r, 3000));
-  await docker('unpause', at(0).container.name);
-  await bed.see(id, 'running', 5000, (t) => t.nodes.every((n) => n.container.state === 'running'));
+  await docker('unpause', containerOf(at(0)).name);
+  await bed.see(id, 'running', 5000, (t) => t.nodes.every((n) => n.container?.state === 'running'));
   await watch.expect(id, ['tilt']);
   await wellAgain();
 }, 120_000);
 
 test('a sentinel and a replica that are gone for good', async () => {
-  await docker('rm', '-fv', at(2).container.name, node(2).container.name);
+  await docker('rm', '-fv', containerOf(at(2)).name, containerOf(node(2)).name);
   await bed.see(id, 'gone', 8000, (t) => t.nodes.length === 4);
   const found = await watch.expect(id, ['stale-sentinels', 'stale-replicas'], 30_000);
   expect(found.map((f) => f.remedy)).toEqual([

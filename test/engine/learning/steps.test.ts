@@ -48,7 +48,7 @@ async function begin(shape: Shape, image = 'redis:8.0'): Promise<void> {
 }
 
 const at = (index: number): NodeSnapshot => node(bed.get(id), (one) => one.index === index);
-const address = (index: number): string => `${at(index).container.ip} ${at(index).port}`;
+const address = (index: number): string => `${at(index).container?.ip} ${at(index).port}`;
 const type = (index: number, line: string): Promise<unknown> => bed.run(at(index), ...line.split(' '));
 const doStep = (acceptLoss = false): Promise<void> =>
   doExerciseStep(app, bed.get(id), { ...work(), acceptLoss });

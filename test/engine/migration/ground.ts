@@ -91,7 +91,7 @@ export async function leave(
     const all = Number(await run(from, 'CLUSTER', 'COUNTKEYSINSLOT', slot));
     const count = Math.ceil(all * share);
     const keys = (await run(from, 'CLUSTER', 'GETKEYSINSLOT', slot, String(count))) as string[];
-    const way = [to.container.ip ?? '', String(to.port), '', '0', '5000'];
+    const way = [to.container?.ip ?? '', String(to.port), '', '0', '5000'];
     await run(from, 'MIGRATE', ...way, 'KEYS', ...keys);
   };
   for (const slot of [onTarget, both, parted, given]) await set(to, slot, 'IMPORTING', mine);

@@ -122,7 +122,7 @@ describe.each(ATOMIC)('moving 6 MB to a master with room for 3 MB, on %s', (imag
       'MIGRATING',
       `${await bed.run(to, 'CLUSTER', 'MYID')}`,
     );
-    await bed.run(from, 'MIGRATE', to.container.ip ?? '', `${to.port}`, `{${tags()[slot]}}1`, '0', '5000');
+    await bed.run(from, 'MIGRATE', to.container?.ip ?? '', `${to.port}`, `{${tags()[slot]}}1`, '0', '5000');
     await expect(finishMigration(bed.monitor, new Migrations(), id, work())).rejects.toThrow(LossRefused);
     expect(await counts()).toEqual([KEYS - 1, 1]);
     await undoMigration(bed.monitor, new Migrations(), id, work());

@@ -93,7 +93,7 @@ onEveryServer('redis:8.0', (image) => {
     await bed.run(from, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', String(theirs));
     const [key = ''] = (await bed.run(from, 'CLUSTER', 'GETKEYSINSLOT', String(slot), '1')) as string[];
     // As if the target had been silent, so that the source kept the key, and had read it later.
-    const way = [to.container.ip ?? '', String(to.port), key, '0', '5000', 'COPY'];
+    const way = [to.container?.ip ?? '', String(to.port), key, '0', '5000', 'COPY'];
     await bed.run(from, 'MIGRATE', ...way);
     await bed.run(from, 'SET', key, 'changed');
     const undone = undoMigration(bed.monitor, new Migrations(), t.id, work());

@@ -8,7 +8,7 @@ import { composeFiles } from '../../../src/domain/export/compose';
 import { shellScript } from '../../../src/domain/export/shell-script';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { runProgram } from '../connection-code/client-programs';
@@ -36,13 +36,13 @@ afterAll(async () => {
 }, 60_000);
 
 const dataNodes = (t: TopologySnapshot) => t.nodes.filter((n) => n.intended !== 'sentinel');
-const containers = (nodes: readonly NodeSnapshot[]) => nodes.map((n) => n.container.name);
+const containers = (nodes: readonly NodeSnapshot[]) => nodes.map((n) => containerOf(n).name);
 
 /** As sentinels and failovers let servers do; the file names the module then. */
 async function rewrite(nodes: readonly NodeSnapshot[]): Promise<void> {
   for (const n of nodes) {
     expect(await bed.run(n, 'CONFIG', 'REWRITE')).toBe('OK');
-    expect(await docker('exec', n.container.name, 'cat', '/data/redis.conf')).toMatch(/^loadmodule /m);
+    expect(await docker('exec', containerOf(n).name, 'cat', '/data/redis.conf')).toMatch(/^loadmodule /m);
   }
 }
 
@@ -120,10 +120,10 @@ test('a module that only the image’s own command loads is there, also after a 
 /** Puts a container in the place of a node's that has the image's own entry point, as version 1.0.0 made them. */
 async function madeBefore({ container }: NodeSnapshot): Promise<void> {
   const engine = await bed.engine();
-  const now = await inspectContainer(engine, container.id);
-  await stopContainer(engine, container.id);
-  await removeContainer(engine, container.id, undefined, true);
-  const wish = { ...sameOptions(now, {}), name: container.name, Entrypoint: ['docker-entrypoint.sh'] };
+  const now = await inspectContainer(engine, container?.id ?? '');
+  await stopContainer(engine, container?.id ?? '');
+  await removeContainer(engine, container?.id ?? '', undefined, true);
+  const wish = { ...sameOptions(now, {}), name: container?.name, Entrypoint: ['docker-entrypoint.sh'] };
   await engine.docker.createContainer(wish);
   await bed.monitor.relist();
 }
@@ -147,8 +147,8 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
   const repair = { kind: 'loadModulesOnce', nodes };
   const found = (await mender.wrong(cluster)).find((f) => f.rule === 'modules-twice');
   expect(found).toMatchObject({ severity: 'warning', nodes, remedy: { repair } });
-  await docker('restart', node().container.name);
-  await bed.see(cluster, 'it has ended', 20_000, () => node().container.state === 'exited');
+  await docker('restart', containerOf(node()).name);
+  await bed.see(cluster, 'it has ended', 20_000, () => node().container?.state === 'exited');
   const ended = (await mender.wrong(cluster)).find((f) => f.rule === 'modules-twice');
   expect(ended).toMatchObject({
     severity: 'error',
@@ -161,7 +161,7 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
   await rewrite([node()]);
   await mender.mend(cluster, { kind: 'loadModulesOnce', nodes });
   await rewrite([node()]);
-  await docker('restart', node().container.name);
+  await docker('restart', containerOf(node()).name);
   await well(cluster);
   expect(await mender.rules(cluster)).not.toContain('modules-twice');
 });

@@ -81,7 +81,7 @@ test(
       // The failure comes well after the watch has begun, which looks back from when it notices one.
       await sleep(3000);
       const master = topologyStructure(t).shards[0]?.master;
-      await killContainer(await bed.engine(), master?.container.id ?? '', 'SIGKILL');
+      await killContainer(await bed.engine(), master?.container?.id ?? '', 'SIGKILL');
       const report = await watching;
       const [impact] = report.programs;
       expect(impact).toMatchObject({ name: 'ioredis', outcome: 'back' });
@@ -110,7 +110,7 @@ test('the list of programs shows who follows a failover, and who does not come b
     ['ioredis', master?.name],
     ['ioredis-fixed', master?.name],
   ]);
-  await killContainer(await bed.engine(), master?.container.id ?? '', 'SIGKILL');
+  await killContainer(await bed.engine(), master?.container?.id ?? '', 'SIGKILL');
   const replicas = topologyStructure(t).shards[0]?.replicas.map(({ name }) => name) ?? [];
   await expect.poll(listed, { interval: 500, timeout: 60_000 }).toEqual([
     ['ioredis', expect.toBeOneOf(replicas)],

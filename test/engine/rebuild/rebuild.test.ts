@@ -88,7 +88,7 @@ async function kill({ id }: NodeSnapshot): Promise<void> {
     .poll(
       async () => {
         await bed.monitor.relist();
-        return bed.monitor.store.findNode(id)?.node.container.state;
+        return bed.monitor.store.findNode(id)?.node.container?.state;
       },
       { timeout: 20_000 },
     )
@@ -141,8 +141,12 @@ describe.each([
     const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
     expect(now && places(now)).toEqual(places(t));
     for (const { container } of t.spec?.tls ? bed.get(t.id).nodes : []) {
-      const certificate = await readFile(await bed.engine(), container.id, `/data/${NODE_CERTIFICATE}`);
-      expect(new X509Certificate(certificate ?? '').checkIP(container.ip ?? '')).toBe(container.ip);
+      const certificate = await readFile(
+        await bed.engine(),
+        container?.id ?? '',
+        `/data/${NODE_CERTIFICATE}`,
+      );
+      expect(new X509Certificate(certificate ?? '').checkIP(container?.ip ?? '')).toBe(container?.ip);
     }
   });
 });
@@ -220,7 +224,7 @@ test('a topology that lost its first node with its volume is still complete', as
   await runFailover(bed.monitor, t.id, first.id, work());
   await kill(first);
   await pruneContainers(t.id);
-  await removeVolume(await bed.engine(), first.container.volumeName ?? '');
+  await removeVolume(await bed.engine(), first.container?.volumeName ?? '');
   const now = await seenAfresh(t.id);
   expect([now?.state, now?.missing]).toEqual(['complete', undefined]);
 });
@@ -242,7 +246,9 @@ describe('if the holder of a shared network is removed while the nodes run', { t
   test('those that have their data only in memory are not restarted unasked', async () => {
     const t = await withoutHolder({ persistence: 'none' });
     await expect(up(t)).rejects.toThrow(LossRefused);
-    expect(bed.get(t.id).nodes.map(({ container }) => container.state)).toEqual(t.nodes.map(() => 'running'));
+    expect(bed.get(t.id).nodes.map(({ container }) => container?.state)).toEqual(
+      t.nodes.map(() => 'running'),
+    );
   });
 });
 

@@ -5,7 +5,7 @@ import type { Conflict } from '../../../src/domain/repair/repair-plan';
 import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { masterOf, selfPeer, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src/domain/topology';
 import { SERVER_GID, SERVER_UID } from '../../../src/operations/create/inspect-image';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
@@ -278,9 +278,9 @@ test('a node that was started with a copy of its master’s nodes.conf gets an i
   await say(one, 'SET', keyOf(one), 'kept');
   await stopNodes(bed.monitor, [copy.id], work());
   const engine = await bed.engine();
-  const file = await readFile(engine, one.container.id, '/data/nodes.conf');
+  const file = await readFile(engine, containerOf(one).id, '/data/nodes.conf');
   const owner = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
-  await putFiles(engine, copy.container.id, '/data', [
+  await putFiles(engine, containerOf(copy).id, '/data', [
     { path: 'nodes.conf', content: String(file), ...owner },
   ]);
   await startNodes(bed.monitor, [copy.id], work());

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { Finding } from '../../../src/domain/findings/rule';
 import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
-import { selfPeer, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, selfPeer, topologyStructure } from '../../../src/domain/topology';
 import { Bed } from '../create/bed';
 import { Watch } from '../findings/watch';
 import { agreed, lines, Mender } from './mend';
@@ -71,7 +71,7 @@ export class Ground {
   /** Moves some keys of a slot, as an interrupted operation would have done. */
   async carryOver(from: NodeSnapshot, to: NodeSnapshot, slot: number, count: number): Promise<void> {
     const keys = (await this.say(from, 'GETKEYSINSLOT', `${slot}`, `${count}`)) as string[];
-    const { ip = '' } = to.container;
+    const { ip = '' } = containerOf(to);
     await this.bed.run(from, 'MIGRATE', ip, `${to.port}`, '', '0', '5000', 'KEYS', ...keys);
   }
 

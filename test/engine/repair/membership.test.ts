@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { cut, mendWire } from '../findings/wires';
 import { Ground } from './ground';
 
@@ -64,8 +65,8 @@ test('masters that took the same epoch while they could not reach each other get
   tags: ['docker'],
 }, async () => {
   const [a, b] = three();
-  const ipB = b.master.container.ip ?? '';
-  await cut(a.master.container.name, ipB);
+  const ipB = b.master.container?.ip ?? '';
+  await cut(containerOf(a.master).name, ipB);
   try {
     const [seen] = await ground.watch.expect(ground.id, ['cut-peers'], 30_000);
     expect([...(seen?.nodes ?? [])].sort()).toEqual([a.master.id, b.master.id].sort());
@@ -74,7 +75,7 @@ test('masters that took the same epoch while they could not reach each other get
     expect(said.length).toBeGreaterThan(0);
     expect(said.every((line) => line.endsWith(': CLUSTER BUMPEPOCH'))).toBe(true);
   } finally {
-    await mendWire(a.master.container.name, ipB);
+    await mendWire(containerOf(a.master).name, ipB);
   }
   await ground.well();
 });
@@ -84,11 +85,11 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
   tags: ['docker'],
 }, async () => {
   const [a, b, c] = three();
-  const ipB = b.master.container.ip ?? '';
+  const ipB = b.master.container?.ip ?? '';
   const slot = '0';
   const key = keyIn(0);
   await ground.bed.run(a.master, 'SET', key, 'kept');
-  await cut(a.master.container.name, ipB);
+  await cut(containerOf(a.master).name, ipB);
   try {
     await ground.watch.expect(ground.id, ['cut-peers'], 30_000);
     await sameEpoch(a.master, b.master);
@@ -111,7 +112,7 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
     await expect(ground.mender.mend(ground.id, repair)).rejects.toThrow(/All nodes know that slots 0/);
     await ground.watch.expect(ground.id, ['cut-peers', 'views-differ'], 30_000);
   } finally {
-    await mendWire(a.master.container.name, ipB);
+    await mendWire(containerOf(a.master).name, ipB);
   }
   await ground.well();
   expect(ground.ownerOf(0).id).toBe(a.master.id);

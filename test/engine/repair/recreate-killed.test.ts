@@ -51,7 +51,7 @@ test.each([0, 250, 600])(
     await new Promise((r) => setTimeout(r, 2000));
     await bed.monitor.refresh();
     expect(bed.get(id).nodes.map((n) => n.name)).toEqual(names);
-    if (master().container.state !== 'running') await startNodes(bed.monitor, [master().id], work());
+    if (master().container?.state !== 'running') await startNodes(bed.monitor, [master().id], work());
     await bed.see(id, 'it responds', 20_000, (t) => t.nodes[0]?.answer.kind === 'data');
     expect(await bed.run(master(), 'GET', 'k')).toBe('v');
     await mender.mend(id, { kind: 'recreateWithVolume', nodes: [master().id] });

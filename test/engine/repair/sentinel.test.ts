@@ -64,7 +64,7 @@ test('a sentinel that watches something else is told whom to watch, with its pas
   expect(said.join('\n')).not.toContain(PASSWORD);
   const master = one('master');
   expect(view(lost)).toMatchObject({
-    masterIp: master.container.ip,
+    masterIp: master.container?.ip,
     masterPort: master.port,
     flags: ['master'],
   });
@@ -110,7 +110,7 @@ test('while there are two masters, sentinels are left alone', async () => {
       kind: 'cannot',
       why: { key: 'More than one node is master: {0}' },
     });
-  await bed.run(replica, 'REPLICAOF', container.ip ?? '', String(port));
+  await bed.run(replica, 'REPLICAOF', container?.ip ?? '', String(port));
   await bed.see(
     id,
     'it follows again',
@@ -126,7 +126,7 @@ test('while there are two masters, sentinels are left alone', async () => {
 test('a replica of a replica, a writable one and one that may never be master are put right', async () => {
   const [first, second] = nodes('replica');
   if (!first || !second) throw new Error('two replicas');
-  await bed.run(second, 'REPLICAOF', first.container.ip ?? '', String(first.port));
+  await bed.run(second, 'REPLICAOF', first.container?.ip ?? '', String(first.port));
   await bed.run(second, 'CONFIG', 'SET', 'replica-read-only', 'no');
   await bed.monitor.askAll(id);
   const master = one('master').id;

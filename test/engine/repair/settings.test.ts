@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { DOCKER } from '../core';
 import { Bed } from '../create/bed';
 import { docker } from '../findings/docker';
@@ -85,7 +86,7 @@ test('a replica that is in no network of its master joins it, without being rest
   ...DOCKER,
   timeout: 120_000,
 }, async () => {
-  const { networkName = '', name } = two.container;
+  const { networkName = '', name } = containerOf(two);
   const started = await docker('inspect', '-f', '{{.State.StartedAt}}', name);
   await docker('network', 'connect', 'bridge', name);
   await docker('network', 'disconnect', networkName, name);

@@ -95,7 +95,7 @@ test.each<[Shape, string, Partial<Spec>]>([
     expect(await explain(id)).toContain('the roles that its nodes were created for');
     // The new network may have other addresses.
     const blanks = new Map(
-      original.nodes.map((n) => [n.container.ip ?? '', findNodeByName(fresh, n.name).container.ip ?? '']),
+      original.nodes.map((n) => [n.container?.ip ?? '', findNodeByName(fresh, n.name).container?.ip ?? '']),
     );
     blanks.set('<password>', (await bed.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
     await follow(markdown, fresh, blanks);

@@ -41,13 +41,13 @@ test(
 
     for (const { port, container } of topology.nodes)
       expect(sectionOf(report, 'Nodes')).toContain(
-        [`${container.ip}:${port}`, `127.0.0.1:${port}`, container.name, container.id.slice(0, 12)].join(
+        [`${container?.ip}:${port}`, `127.0.0.1:${port}`, container?.name, container?.id.slice(0, 12)].join(
           '` | `',
         ),
       );
     expect(report).toContain(`| \`${heir.name}\` | master`);
     const configuration = sectionOf(report, 'Configuration');
-    expect(configuration).toContain(`sentinel monitor ${topology.name} ${heir.container.ip} ${heir.port} 2`);
+    expect(configuration).toContain(`sentinel monitor ${topology.name} ${heir.container?.ip} ${heir.port} 2`);
     expect(configuration).toContain('maxmemory-policy volatile-ttl');
     expect(configuration).toContain('`requirepass •••` | The password that clients must send.');
     expect(report).not.toContain(password);
@@ -83,7 +83,7 @@ test('the commands have the sentinels’ current settings, also those that are b
 
 test('a report on stopped nodes has their configuration, says that it failed, and overwrites no file', async () => {
   for (const { container } of topology.nodes)
-    await stopContainer(await bed.engine(), container.id, { timeoutSeconds: 5 });
+    await stopContainer(await bed.engine(), container?.id ?? '', { timeoutSeconds: 5 });
   const args = ['report', topology.name, '--no-write', '--output', join(folder, 'stopped.md')];
   const { code, stdout } = await cli(...args, '--json');
   const { passed, report } = JSON.parse(stdout);

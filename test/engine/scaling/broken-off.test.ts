@@ -5,7 +5,7 @@ import { Cancelled, Failure } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { render } from '../../../src/domain/text';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { killNodes } from '../../../src/operations/lifecycle';
@@ -65,7 +65,7 @@ test('an addition that fails because the master has died keeps the copy of its d
   await bed.run(old, 'SET', 'k', 'v');
   const plan = await prepareAddition(bed.monitor, t.id, { kind: 'replica', of: old.id });
   const dying = work((step) => {
-    if (step.includes('Checking')) execFileSync('docker', ['kill', old.container.id]);
+    if (step.includes('Checking')) execFileSync('docker', ['kill', containerOf(old).id]);
   });
   await expect(addNodes(bed.monitor, plan, dying)).rejects.toThrow('may have the only copy');
   const [added] = bed.get(t.id).joining ?? [];
@@ -163,7 +163,7 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
   expect(again.plans[0]?.moves).toEqual([]);
   await removeNode(bed.monitor, migrations, t.id, gone.id, again.plans[0]?.way ?? 'leave', work());
   await passes(bed.monitor, t.id);
-  expect((await bed.leftovers(t.id)).join()).not.toContain(gone.container.name);
+  expect((await bed.leftovers(t.id)).join()).not.toContain(containerOf(gone).name);
 
   // A sentence of why, not a guess: the dead master's slots are nobody else's.
   const owner = node(bed.get(t.id), (n) => observedRole(n) === 'master' && n.shard === 1);
@@ -172,7 +172,7 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
   await bed.monitor.askAll(t.id);
   const dead = planRemoval(bed.get(t.id), owner.id);
   expect(dead.kind === 'cannot' && render(dead.why)).toContain('owns slots');
-  await startContainer(engine, owner.container.id);
+  await startContainer(engine, containerOf(owner).id);
   await removeTopology(bed.monitor, t.id, work());
   expect(await bed.leftovers(t.id)).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { readFile } from '../../../src/docker/files';
 import type { AdditionRequest } from '../../../src/domain/scaling/plan-addition';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
@@ -23,7 +24,7 @@ async function add(id: string, request: AdditionRequest): Promise<NodeSnapshot> 
 }
 
 const saved = async ({ container }: NodeSnapshot, file: string): Promise<string> =>
-  String(await readFile(await bed.engine(), container.id, `/data/${file}`));
+  String(await readFile(await bed.engine(), container?.id ?? '', `/data/${file}`));
 
 // These versions differ in how they list settings and users.
 test.each(['redis:7.0', 'valkey/valkey:9.1'])(
@@ -98,7 +99,7 @@ test('a new cluster replica is like its own master, and is kept once it has the 
   const replica = await add(t.id, { kind: 'replica', of: master.id });
   expect(await bed.run(replica, 'CONFIG', 'GET', 'maxmemory-policy')).toContain('volatile-ttl');
 
-  await killContainer(await bed.engine(), master.container.id, 'SIGKILL');
+  await killContainer(await bed.engine(), containerOf(master).id, 'SIGKILL');
   const remove = (acceptLoss: boolean) =>
     removeNode(bed.monitor, new Migrations(), t.id, replica.id, 'leave', { ...work(), acceptLoss });
   await expect(remove(false)).rejects.toThrow('the last copy of its 100 keys');
@@ -110,7 +111,7 @@ test('a new cluster replica is like its own master, and is kept once it has the 
 test('a replica is kept if its master dies while it is being removed', async () => {
   const t = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 1 }));
   const [master, replica] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
-  const proveLock = async () => killContainer(await bed.engine(), master.container.id, 'SIGKILL');
+  const proveLock = async () => killContainer(await bed.engine(), containerOf(master).id, 'SIGKILL');
   await expect(
     removeNode(bed.monitor, new Migrations(), t.id, replica.id, 'leave', { ...work(), proveLock }),
   ).rejects.toThrow('was stopped but not removed');

@@ -4,7 +4,7 @@ import { nodeRef } from '../../../src/domain/failover/failover-plan';
 import type { RemovalWay } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { observedRole, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { spreadSlots } from '../../../src/operations/migration/move-slots';
@@ -36,8 +36,8 @@ async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]):
   for (const { ip, port } of gone.map(nodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
   const left = (await bed.leftovers(id)).join('\n');
   for (const n of gone) {
-    expect(left).not.toContain(n.container.name);
-    expect(left).not.toContain(n.container.volumeName);
+    expect(left).not.toContain(containerOf(n).name);
+    expect(left).not.toContain(n.container?.volumeName);
   }
 }
 

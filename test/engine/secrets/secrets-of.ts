@@ -21,7 +21,9 @@ async function keyLines(bed: Bed, topology: TopologySnapshot): Promise<string[]>
   if (!topology.spec?.tls) return [];
   const engine = await bed.engine();
   const files = topology.nodes.flatMap(({ container }) =>
-    [CA_KEY, `${TLS_FOLDER}/node.key`].map((path) => readFile(engine, container.id, `${DATA_DIR}/${path}`)),
+    [CA_KEY, `${TLS_FOLDER}/node.key`].map((path) =>
+      readFile(engine, container?.id ?? '', `${DATA_DIR}/${path}`),
+    ),
   );
   const keys = (await Promise.all(files)).flatMap((file) => (file ? [file.toString('utf8')] : []));
   const lines = keys.flatMap((key) => key.split('\n').filter((line) => line !== '' && !line.startsWith('-')));

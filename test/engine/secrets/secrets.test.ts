@@ -9,7 +9,7 @@ import { exec } from '../../../src/docker/exec';
 import { LABEL } from '../../../src/docker/labels';
 import type { Log } from '../../../src/domain/log';
 import type { Shape, Spec } from '../../../src/domain/spec';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
@@ -86,7 +86,7 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
   if (other) {
     await bed.run(other, 'CONFIG', 'SET', 'masterauth', 'wrong-word-9');
     await bed.run(other, 'CLIENT', 'KILL', 'TYPE', 'MASTER');
-    const container = (await bed.engine()).docker.getContainer(other.container.id);
+    const container = (await bed.engine()).docker.getContainer(containerOf(other).id);
     await expect.poll(async () => String(await container.logs({ stdout: true }))).toContain('WRONGPASS');
     await bed.monitor.askAll(id);
   }
@@ -146,7 +146,7 @@ onRows<[Shape, string, Partial<Spec>, string | undefined]>(
 async function demandOwnFiles(id: string): Promise<void> {
   for (const { name, container } of bed.get(id).nodes) {
     const list = 'stat -c "%U %a" /data/*.conf /data/.topology-users /data/tls/*.key 2>/dev/null; :';
-    const { stdout } = await exec(await bed.engine(), container.id, ['sh', '-c', list]);
+    const { stdout } = await exec(await bed.engine(), container?.id ?? '', ['sh', '-c', list]);
     expect(stdout, name).toMatch(/^((redis|valkey) 600\n)+$/);
   }
 }

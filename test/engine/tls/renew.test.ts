@@ -21,14 +21,15 @@ const OWNER = { mode: 0o600, uid: 999, gid: 999 };
 /** Puts a certificate for another address, of which 20 days are left, in the place of a node's own. */
 async function spoil({ container, name }: NodeSnapshot): Promise<void> {
   const engine = await bed.engine();
-  const kept = async (file: string) => String(await readFile(engine, container.id, `/data/tls/${file}`));
+  const kept = async (file: string) =>
+    String(await readFile(engine, container?.id ?? '', `/data/tls/${file}`));
   const [certificate, key] = [await kept('ca.crt'), await kept('ca.key')];
   const longAgo = Date.now() - 3652 * DAY_MS + 20 * DAY_MS;
-  const whom = { container: container.name, name, address: '10.9.9.9', index: -1 };
+  const whom = { container: container?.name ?? '', name, address: '10.9.9.9', index: -1 };
   const files = tlsFiles(whom, authority(certificate, key, longAgo));
   await putFiles(
     engine,
-    container.id,
+    container?.id ?? '',
     '/data',
     files.map((file) => ({ path: file.name, content: file.content, ...OWNER })),
   );
@@ -37,7 +38,7 @@ async function spoil({ container, name }: NodeSnapshot): Promise<void> {
 /** The certificate that a server shows to who connects now. */
 async function shown({ container }: NodeSnapshot): Promise<X509Certificate> {
   return new Promise((resolve, reject) => {
-    const port = container.publishedPort ?? 0;
+    const port = container?.publishedPort ?? 0;
     const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false }, () => {
       resolve(new X509Certificate(socket.getPeerCertificate().raw));
       socket.destroy();
@@ -70,7 +71,7 @@ test('certificates that end, or are for other addresses, are found and renewed: 
   for (const [i, certificate] of after.entries()) {
     expect(certificate.serialNumber).not.toBe(before[i]?.serialNumber);
     expect(Date.parse(certificate.validTo) - Date.now()).toBeGreaterThan(3600 * DAY_MS);
-    expect(certificate.checkIP(nodes[i]?.container.ip ?? '')).toBeDefined();
+    expect(certificate.checkIP(nodes[i]?.container?.ip ?? '')).toBeDefined();
   }
   // The data nodes have not been restarted, and the link between them holds.
   expect((await bed.monitor.askAll(id))?.nodes.map((n) => n.answer.kind)).toEqual([

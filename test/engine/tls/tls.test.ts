@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { inspectContainer } from '../../../src/docker/containers';
 import { readFile } from '../../../src/docker/files';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
-import { observedRole } from '../../../src/domain/topology';
+import { containerOf, observedRole } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
@@ -132,7 +132,7 @@ onServers('valkey/valkey:9.1', (image) => {
     const old = node(watched, (n) => observedRole(n) === 'master');
     await killNodes(bed.monitor, [old.id], work());
     await bed.see(t.id, 'another master', 30_000, ({ nodes }) => {
-      const gone = nodes.some((n) => n.id === old.id && n.container.state === 'exited');
+      const gone = nodes.some((n) => n.id === old.id && n.container?.state === 'exited');
       return gone && nodes.some((n) => n.id !== old.id && observedRole(n) === 'master');
     });
     await startNodes(bed.monitor, [old.id], work());
@@ -154,7 +154,7 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   const target = bed.monitor.targetTo(door.id);
   if (!target) throw new Error('no way to it');
   for (const identity of [
-    { authority: stranger.certificate, name: door.container.name },
+    { authority: stranger.certificate, name: containerOf(door).name },
     { authority: (await bed.monitor.credentials.authorityOf(t.id)) ?? '', name: 'somebody-else' },
   ]) {
     const connection = new NodeConnection({ ...target, tls: async () => identity });
@@ -166,8 +166,8 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   inside.close();
 
   const engine = await bed.engine();
-  const shown = JSON.stringify(await inspectContainer(engine, door.container.id));
-  const key = (await readFile(engine, door.container.id, '/data/tls/node.key'))?.toString('utf8') ?? '';
+  const shown = JSON.stringify(await inspectContainer(engine, containerOf(door).id));
+  const key = (await readFile(engine, containerOf(door).id, '/data/tls/node.key'))?.toString('utf8') ?? '';
   expect(key).toContain('PRIVATE KEY');
   expect(shown).not.toContain('PRIVATE KEY');
   expect(shown).not.toContain(key.split('\n')[1]);
@@ -191,7 +191,7 @@ test('another window knows the authority without having made it; a topology with
   const plain = await bed.create(await bed.spec('replication', 'redis:8.0'));
   expect(await bed.monitor.credentials.authorityOf(plain.id)).toBeUndefined();
   const engine = await bed.engine();
-  expect(await readFile(engine, plain.nodes[0]?.container.id ?? '', '/data/tls/ca.crt')).toBeUndefined();
+  expect(await readFile(engine, plain.nodes[0]?.container?.id ?? '', '/data/tls/ca.crt')).toBeUndefined();
 });
 
 const WITHIN = { timeoutMs: 30_000 };

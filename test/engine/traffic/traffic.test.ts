@@ -8,7 +8,7 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { NodeSnapshot, ServerFacts } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
-import { masterOf, observedRole, selfPeer } from '../../../src/domain/topology';
+import { containerOf, masterOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { HOT_KEY } from '../../../src/domain/traffic/sample-data';
 import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../src/domain/traffic/sample-traffic';
 import { createBackup, discardBackup } from '../../../src/operations/backup/create-backup';
@@ -259,7 +259,7 @@ describe('cluster', () => {
     const dead = hotMaster();
     const replica = node(topology(), (one) => masterOf(one, topology()) === dead);
     await expect.poll(() => bed.run(replica, 'DBSIZE'), WAIT).toBe(await bed.run(dead, 'DBSIZE'));
-    await (await bed.engine()).docker.getContainer(dead.container.id).kill();
+    await (await bed.engine()).docker.getContainer(containerOf(dead).id).kill();
     await expect.poll(() => running.counts.failed, WAIT).toBeGreaterThan(0);
     await goesOn(running);
     await bed.run(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER');

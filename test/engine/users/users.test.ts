@@ -3,7 +3,7 @@ import { cliCommand } from '../../../src/app/redis-cli';
 import { exec } from '../../../src/docker/exec';
 import type { Login } from '../../../src/domain/secrets';
 import type { UserName } from '../../../src/domain/spec';
-import { observedRole, topologyStructure } from '../../../src/domain/topology';
+import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
@@ -113,7 +113,7 @@ onServers('valkey/valkey:8.1', (image) => {
     expect(await saysTo(bed.monitor, sentinel, undefined, 'SENTINEL', 'MASTERS')).toMatch(/^NOAUTH/);
     expect(
       await saysTo(bed.monitor, sentinel, app, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', spec.name),
-    ).toEqual([old.container.ip, String(old.port)]);
+    ).toEqual([old.container?.ip, String(old.port)]);
     const power = [
       `SENTINEL FAILOVER ${spec.name}`,
       `SENTINEL RESET *`,
@@ -191,7 +191,7 @@ test.each(['redis:7.0', 'valkey/valkey:9.1'])(
       await other.dispose();
     }
     for (const n of bed.get(id).nodes) {
-      const asked = await exec(await bed.engine(), n.container.id, [
+      const asked = await exec(await bed.engine(), containerOf(n).id, [
         ...cliCommand(n, false),
         'ACL',
         'WHOAMI',

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
@@ -6,6 +7,7 @@ import { actOnNodes, type NodeActionName } from '../../../src/app/node-actions';
 import { DATA_CONF } from '../../../src/domain/create/plan-topology';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { CORE, DOCKER } from '../core';
 import { Bed, lookAt, node, work } from '../create/bed';
@@ -38,7 +40,7 @@ test('a server that exits at once is not reported as restarted or started', CORE
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   execFileSync('docker', [
     'exec',
-    t.nodes[1]?.container.id ?? '',
+    t.nodes[1]?.container?.id ?? '',
     'sh',
     '-c',
     `echo nonsense >> ${DATA_CONF}`,
@@ -52,7 +54,7 @@ test('actions on a healthy node have no remarks, and a stop says if the server d
   for (const action of ['pause', 'unpause', 'kill', 'start', 'stop', 'start', 'restart'] as const)
     expect(await onReplica(t, action), action).toEqual([]);
   const dies = work(
-    (step) => /^Stopping/.test(step) && execFileSync('docker', ['kill', t.nodes[1]?.container.id ?? '']),
+    (step) => /^Stopping/.test(step) && execFileSync('docker', ['kill', t.nodes[1]?.container?.id ?? '']),
   );
   expect(await onReplica(t, 'stop', dies)).toEqual([expect.stringContaining('exited with code 137')]);
 });
@@ -80,7 +82,7 @@ test('Verify fails if a slot is partly migrated', async () => {
 
 test('Verify fails if a node has just lost its network', DOCKER, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
-  const { id, networkName = '' } = headOf(t).container;
+  const { id, networkName = '' } = containerOf(headOf(t));
   execFileSync('docker', ['network', 'disconnect', networkName, id]);
   expect(await failedChecks(t)).toContainEqual(expect.stringContaining(`disconnected from ${networkName}`));
 });

@@ -1,5 +1,6 @@
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, OpenSlot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, node, replicaAnswer, server } from './nodes';
 import { snapshotOf } from './replication';
@@ -85,7 +86,7 @@ export function cluster(options: Options = {}): PageSnapshot {
         : replicaAnswer(ipOf(top), firstPort + top, OFFSET - 12, over),
     });
   });
-  const placed = nodes.map((n, i) => ({ ...n, container: { ...n.container, ip: ipOf(i) } }));
+  const placed = nodes.map((n, i) => ({ ...n, container: { ...containerOf(n), ip: ipOf(i) } }));
   return snapshotOf(name, 'cluster', placed);
 }
 

@@ -1,4 +1,5 @@
 import type { NodeSnapshot, SentinelView } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, NOW, node, replicaAnswer, type SentinelAnswer, server } from './nodes';
 import { replication, snapshotOf, withNode } from './replication';
@@ -58,7 +59,7 @@ export function sentinelNode(i: number, views: readonly SentinelView[]): NodeSna
     port: 26379 + i,
     answer,
   });
-  return { ...made, container: { ...made.container, ip: sentinelIp(i) } };
+  return { ...made, container: { ...containerOf(made), ip: sentinelIp(i) } };
 }
 
 /** 1 master, 2 replicas, 3 sentinels that agree. */

@@ -1,4 +1,5 @@
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { unaskedAnswer } from '../../../src/monitor/discovery/discovered-topologies';
 import type { PageSnapshot } from '../../../src/protocol';
 import { NOW } from './nodes';
@@ -6,13 +7,13 @@ import { NOW } from './nodes';
 /** Engine state and answers of nodes that are not well. */
 export const stopped = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...n.container, state: 'exited', status: 'Exited (137) 6 seconds ago' },
+  container: { ...containerOf(n), state: 'exited', status: 'Exited (137) 6 seconds ago' },
   answer: { kind: 'notRunning', since: NOW - 6400 },
 });
 
 export const paused = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...n.container, state: 'paused', status: 'Up 3 hours (Paused)' },
+  container: { ...containerOf(n), state: 'paused', status: 'Up 3 hours (Paused)' },
   answer: { kind: 'notRunning', since: NOW - 6400 },
 });
 
@@ -36,12 +37,12 @@ export const locked = (n: NodeSnapshot): NodeSnapshot => ({
 
 /** Its container runs, but was disconnected from its network. */
 export const cutOff = (n: NodeSnapshot): NodeSnapshot => {
-  const { networkName = 'net' } = n.container;
+  const { networkName = 'net' } = containerOf(n);
   const lost = { ip: undefined, publishedPort: undefined, networkName: undefined, cutOffFrom: networkName };
   const cause = `disconnected from network ${networkName}`;
   return {
     ...n,
-    container: { ...n.container, ...lost },
+    container: { ...containerOf(n), ...lost },
     answer: { kind: 'unreachable', since: NOW - 6400, cause, reason: 'cutOff' },
   };
 };
@@ -51,7 +52,7 @@ export const onMachines = (snapshot: PageSnapshot, away?: string): PageSnapshot 
   ...snapshot,
   nodes: snapshot.nodes.map((n, i) => {
     const machine = `machine-${((Math.floor(i / 2) + (i % 2)) % 3) + 1}`;
-    const container = { ...n.container, machine, machineIsAway: machine === away };
+    const container = { ...containerOf(n), machine, machineIsAway: machine === away };
     return { ...n, container, answer: unaskedAnswer(container, undefined, NOW - 6400) ?? n.answer };
   }),
 });

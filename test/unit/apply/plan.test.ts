@@ -10,6 +10,7 @@ import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import type { TopologyFields } from '../../../src/domain/topology-fields';
 import { master, observed, replica, topology, view } from '../domain/observed';
 
@@ -89,7 +90,7 @@ test('data that would not fit is a loss, under a lower limit as on fewer shards'
 test('a shard that was being drained stays if it is wanted again and still has slots', () => {
   const nodes = cluster.nodes.map((node) => ({
     ...node,
-    container: { ...node.container, volumeName: node.name },
+    container: { ...containerOf(node), volumeName: node.name },
   }));
   const unfinishedChange = {
     fields: ['masters'],

@@ -16,6 +16,7 @@ import { shownCommand } from '../../../src/domain/repair/repair-plan';
 import { defaultSpec } from '../../../src/domain/spec';
 import { render, text } from '../../../src/domain/text';
 import { sentinelTimelineEvent } from '../../../src/domain/timeline/sentinel-events';
+import { containerOf } from '../../../src/domain/topology';
 import { specProblems } from '../../../src/domain/validate-spec';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { ServerError } from '../../../src/redis/reply';
@@ -185,7 +186,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'the log of a node, of which the engine sends a few bytes at a time': async (said) => {
     const sent = Readable.from(`${said}\n`.match(/.{1,9}/gs) ?? []);
     const engine = { docker: { getContainer: () => ({ logs: async () => sent }) } };
-    const exited = { ...node, container: { ...node.container, state: 'exited' } };
+    const exited = { ...node, container: { ...containerOf(node), state: 'exited' } };
     const store = { findNode: () => ({ node: exited }), subscribe: () => () => {} };
     const monitor = {
       store,

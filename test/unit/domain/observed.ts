@@ -2,6 +2,7 @@ import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type {
   Answer,
   ClusterPeer,
+  ContainerNode,
   NodeSnapshot,
   SentinelView,
   TopologySnapshot,
@@ -25,7 +26,7 @@ const server = {
 type Change = Partial<Omit<NodeSnapshot, 'container'>> & { container?: Partial<NodeSnapshot['container']> };
 
 /** A plausible node snapshot. Index and port are derived from its number. */
-export function observed(number: number, answer: Answer, change: Change = {}): NodeSnapshot {
+export function observed(number: number, answer: Answer, change: Change = {}): ContainerNode {
   return {
     id: `t/n${number}`,
     name: `n${number}`,

@@ -9,6 +9,7 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Persistence } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
 
 const planDrill = (t: TopologySnapshot, node: NodeSnapshot, fault: Fault, persistence: Persistence = 'aof') =>
@@ -137,7 +138,7 @@ describe('a plan', () => {
     expect(refusal(planDrill(t, first(t), 'cannotSave', 'none'))).toMatch(/it keeps nothing on disk/);
     for (const node of t.nodes.slice(1))
       expect(refusal(planDrill(t, node, 'cannotSave'))).toBe('only a master refuses writes');
-    const onBuiltIn = { ...first(t), container: { ...first(t).container, ip: '127.18.0.2' } };
+    const onBuiltIn = { ...first(t), container: { ...containerOf(first(t)), ip: '127.18.0.2' } };
     expect(refusal(planDrill(t, onBuiltIn, 'cannotSave'))).toMatch(/built-in engine/);
   });
 
@@ -158,7 +159,7 @@ describe('a plan', () => {
 
   test('a machine is frozen with all its nodes; what clients notice depends on its masters and voters', () => {
     const on = (t: TopologySnapshot, machines: string): TopologySnapshot => {
-      const place = (node: NodeSnapshot, i: number) => ({ ...node.container, machine: machines[i] ?? '' });
+      const place = (node: NodeSnapshot, i: number) => ({ ...containerOf(node), machine: machines[i] ?? '' });
       return { ...t, nodes: t.nodes.map((node, i) => ({ ...node, container: place(node, i) })) };
     };
     // Each master is followed by its replica.
@@ -185,7 +186,7 @@ describe('a plan', () => {
     const found = { ...t, origin: 'discovered' } as const;
     for (const fault of ['cutOff', 'flaky'] as const)
       expect(possibleFaults(first(t), found)).not.toContain(fault);
-    const onBuiltIn = { ...first(t), container: { ...first(t).container, ip: '127.18.0.2' } };
+    const onBuiltIn = { ...first(t), container: { ...containerOf(first(t)), ip: '127.18.0.2' } };
     expect(possibleFaults(onBuiltIn, t)).toEqual(['kill', 'freeze', 'restart', 'full', 'busy', 'slow']);
     expect(refusal(planDrill(t, onBuiltIn, 'cutOff'))).toMatch(/built-in engine/);
     expect(refusal(planDrill(found, first(t), 'cutOff'))).toMatch(/different address/);

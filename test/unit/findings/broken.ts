@@ -13,6 +13,7 @@ import type {
   TopologySnapshot,
 } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { master, observed, replica, sentinel, topology } from '../domain/observed';
 
 /** The findings in a snapshot, worst first. Asserts that each has a severity and a repair that its rule lists. */
@@ -91,7 +92,7 @@ export const answering =
   (n: NodeSnapshot): NodeSnapshot => ({ ...n, answer });
 export const stopped = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...n.container, state: 'exited', status: 'Exited (0)' },
+  container: { ...containerOf(n), state: 'exited', status: 'Exited (0)' },
   answer: { kind: 'notRunning', since: 1 },
 });
 

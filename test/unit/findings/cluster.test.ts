@@ -3,6 +3,7 @@ import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { ClusterPeer, OpenSlot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { master } from '../domain/observed';
 import {
   type ClusterChange,
@@ -118,7 +119,7 @@ const CASES: Case[] = [
     'the loopback address, for all servers of one container',
     { peer: (p) => ({ ...p, ip: '127.0.0.1' }) },
     [],
-    (t) => ({ ...t, nodes: t.nodes.map((n) => ({ ...n, container: { ...n.container, id: 'c' } })) }),
+    (t) => ({ ...t, nodes: t.nodes.map((n) => ({ ...n, container: { ...containerOf(n), id: 'c' } })) }),
   ],
   [
     'an address at which nobody answers',

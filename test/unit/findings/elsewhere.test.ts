@@ -12,8 +12,9 @@ import { answering, changed, cluster, replication, replicaWith, rulesOf } from '
 /** As discovery shows a node of another engine: the others mention it, but nobody here can ask it. */
 const elsewhere = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...n.container, id: '', state: 'absent', status: '' },
-  answer: { kind: 'notRunning', since: 1 },
+  host: n.container?.ip,
+  container: undefined,
+  answer: { kind: 'notAsked', reason: 'elsewhere' },
   evidence: undefined,
 });
 

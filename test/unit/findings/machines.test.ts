@@ -8,6 +8,7 @@ import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { master, observed } from '../domain/observed';
 import {
   answering,
@@ -27,7 +28,7 @@ const on = (machines: string, t: TopologySnapshot, away = ''): TopologySnapshot 
   ...t,
   nodes: t.nodes.map((node, i) => {
     const machine = machines[i] ?? '';
-    return { ...node, container: { ...node.container, machine, machineIsAway: machine === away } };
+    return { ...node, container: { ...containerOf(node), machine, machineIsAway: machine === away } };
   }),
 });
 

@@ -5,6 +5,7 @@ import { planRepair } from '../../../src/domain/repair/plan-repair';
 import type { Repair } from '../../../src/domain/repair/repair';
 import { shownStep } from '../../../src/domain/repair/repair-plan';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { changed, replication, stopped, withEvidence } from './broken';
 
 const modules: ModulesEvidence = {
@@ -18,7 +19,7 @@ const ended = (n: NodeSnapshot) =>
   withEvidence({ modules: { ...modules, ended: "Can't load module" } })(stopped(n));
 const restarting = (n: NodeSnapshot): NodeSnapshot => ({
   ...ended(n),
-  container: { ...n.container, state: 'restarting' },
+  container: { ...containerOf(n), state: 'restarting' },
 });
 const repairs = (changes: Parameters<typeof changed>[1]) =>
   modulesTwice.find(changed(replication(), changes)).map(({ severity, remedy }) => ({ severity, remedy }));

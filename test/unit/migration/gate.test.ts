@@ -5,6 +5,7 @@ import { openSlots } from '../../../src/domain/slots/slot-owners';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import { parseRanges } from '../../../src/domain/slots/slot-ranges';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
+import { containerOf } from '../../../src/domain/topology';
 import { master, observed, topology, view } from '../domain/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };
@@ -66,7 +67,7 @@ describe('slots are moved only where all is in order', () => {
     const [first, second] = nodes;
     const named = [
       first,
-      second && { ...second, port: 1, container: { ...second.container, ip: '10.0.0.2' } },
+      second && { ...second, port: 1, container: { ...containerOf(second), ip: '10.0.0.2' } },
     ];
     const obstacle = movingObstacle({ ...snapshot, nodes: named.filter((n) => n !== undefined) });
     expect(obstacle).toMatchObject({

@@ -43,7 +43,7 @@ afterEach(async () => {
 const seen = () =>
   monitor.store.topologies
     .flatMap(({ nodes }) => nodes)
-    .map(({ name, answer, container }) => `${name}: ${container.machineIsAway ? 'away' : answer.kind}`);
+    .map(({ name, answer, container }) => `${name}: ${container?.machineIsAway ? 'away' : answer.kind}`);
 
 test('a machine is away as soon as neither its nodes nor its engine respond', {
   timeout: 20_000,

@@ -4,6 +4,7 @@ import { Failure } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { EngineSessions } from '../../../src/monitor/engine-sessions';
 import { Store } from '../../../src/monitor/store';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
@@ -105,7 +106,7 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
 
   const stopped = ours.nodes.map((node) => ({
     ...node,
-    container: { ...node.container, state: 'exited' as const },
+    container: { ...containerOf(node), state: 'exited' as const },
   }));
   store.setTopologies([{ ...ours, nodes: stopped }]);
   expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll', 'removeTopology', 'showLogs']));

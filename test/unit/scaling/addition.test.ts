@@ -59,7 +59,20 @@ describe('an addition', () => {
       'sentinel-4',
     );
     const pruned = { ...watcher, name: 'sentinel-4' };
-    const lacking = { ...watched, missing: { nodes: [pruned], network: false, holder: false } };
+    const lacking = {
+      ...watched,
+      missing: {
+        nodes: [
+          {
+            ...pruned,
+            container: undefined,
+            remains: { containerName: 'c', volumeName: 'v', machine: undefined },
+          },
+        ],
+        network: false,
+        holder: false,
+      },
+    };
     expect(planned(lacking, { kind: 'sentinels', count: 1, quorum: 2 }, 1).places[0]?.name).toBe(
       'sentinel-5',
     );

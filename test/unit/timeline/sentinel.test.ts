@@ -103,7 +103,7 @@ describe('single messages', () => {
     if (event) timeline.add(event);
     return timeline.latest(10).map((e) => read(e).join(' | '));
   };
-  const about = `master sessions ${m.container.ip} ${m.port}`;
+  const about = `master sessions ${m.container?.ip} ${m.port}`;
 
   test('are taken apart', () => {
     expect(
@@ -164,7 +164,7 @@ describe('single messages', () => {
     say(timeline, '__sentinel__:hello', 'x');
     say(timeline, '+new-epoch', '7');
     say(timeline, '-role-change', `${about} new reported role is slave`);
-    say(timeline, '+slave', `slave a ${m.container.ip} ${m.port} @ sessions 10.0.0.9 1`);
+    say(timeline, '+slave', `slave a ${m.container?.ip} ${m.port} @ sessions 10.0.0.9 1`);
     expect(say(timeline, '+tilt', '#tilt mode entered')).toEqual([
       'sentinel: sentinel-1: is in TILT mode: its clock jumped or it was too slow; it only observes',
     ]);

@@ -4,6 +4,7 @@ import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render, text } from '../../../src/domain/text';
 import { KEPT_MS } from '../../../src/domain/timeline/timeline';
+import { containerOf } from '../../../src/domain/topology';
 import { Store } from '../../../src/monitor/store';
 import { Debouncer, EngineClock, Timelines } from '../../../src/monitor/timelines';
 import { parseToPage } from '../../../src/protocol';
@@ -103,7 +104,7 @@ test('what happens to a container with several servers is told of each, in its o
   const { store, happen, said, timelines } = setUp();
   const inIt = (n: number) => {
     const node = observed(n, master());
-    return { ...node, id: `u/n${n}`, container: { ...node.container, id: 'c0' } };
+    return { ...node, id: `u/n${n}`, container: { ...containerOf(node), id: 'c0' } };
   };
   const other = { ...topology('replication', [inIt(5), inIt(6)]), id: 'u', name: 'u' };
   store.setTopologies([topology('replication', nodes), other]);

@@ -6,6 +6,7 @@ import { planRepair } from '../../../src/domain/repair/plan-repair';
 import { shownStep } from '../../../src/domain/repair/repair-plan';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
 import { authority, newAuthority, renewed } from '../../../src/operations/tls/authority';
 import { changed, container, rulesOf, stopped, watched, withEvidence } from '../findings/broken';
 
@@ -55,7 +56,7 @@ test('a certificate for other addresses is told of; that of a stopped node witho
     ['foreign-certificate', 'warning'],
   ]);
   const away = changed(moved, {
-    n1: (n) => ({ ...stopped(n), container: { ...stopped(n).container, ip: undefined } }),
+    n1: (n) => ({ ...stopped(n), container: { ...containerOf(stopped(n)), ip: undefined } }),
   });
   expect(rulesOf(away)).not.toContain('foreign-certificate');
 });

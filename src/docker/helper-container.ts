@@ -115,7 +115,7 @@ export async function allowsFixedAddress(
   }
 }
 
-interface HeldOptions {
+export interface HeldOptions {
   readonly image: string;
   /** Run by the image's `sh`. It must exit when its standard input closes. */
   readonly script: string;

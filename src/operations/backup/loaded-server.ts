@@ -1,7 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files';
-import { holdContainer } from '../../docker/helper-container';
 import {
   APPEND_ONLY_FILE,
   type BackupShard,
@@ -18,12 +17,11 @@ import { configWord, shellWord } from '../../domain/quoting';
 import { memoryOf } from '../../domain/room';
 import { randomPassword } from '../../domain/secrets';
 import { type Text, text } from '../../domain/text';
-import { serverTarget } from '../../monitor/server-target';
-import { NodeConnection } from '../../redis/connection';
 import { serverVersionOf } from '../create/inspect-image';
+import { LOADED_MS, startTemporaryServer, type TemporaryServer } from '../temporary-server';
 import { NotYet, waitUntil } from '../wait';
 import { demandVolume } from './backup-volume';
-import { deleteKeys, keyCounts, runIn, type Server } from './keyspace';
+import { deleteKeys, keyCounts, runIn } from './keyspace';
 import type { Module } from './modules';
 import { REPLAY_LINES, replayFailure, replayLosses } from './replay';
 import { argumentsForDump } from './time-series';
@@ -33,17 +31,8 @@ const CONFIG = 'saved-data.conf';
 /** The server's folder. It has a link to the snapshot, which SAVE replaces without touching the backup. */
 const WORK_DIR = '/loaded';
 
-/** Loading several gigabytes takes a while. In ms. */
-export const LOADED_MS = 600_000;
-
 /** More than servers in use have; databases without keys cost next to nothing. */
 const DATABASES = 1024;
-
-/** What a server says if another has its port: on the built-in engine, all containers share this machine's. */
-const PORT_TAKEN = /address already in use.*failed listening on port/is;
-
-/** Until a server has logged this, whoever answers on its port may be another one, with other data. */
-const READY = /ready to accept connections/i;
 
 /** What a temporary server runs. Without a module, its data types cannot be read. */
 export interface Software {
@@ -51,8 +40,8 @@ export interface Software {
   readonly modules: readonly Module[];
 }
 
-/** A temporary server that has loaded a snapshot, for reading from. It ends when our process does. */
-export interface LoadedServer extends Server {
+/** A temporary server that has loaded a snapshot, for reading from. */
+export interface LoadedServer extends TemporaryServer {
   /** Number of keys by database, without those that had expired when it loaded them. */
   readonly keys: ReadonlyMap<number, number>;
   /** The number of keys that had expired. Servers before 7.0 do not report it. */
@@ -63,9 +52,6 @@ export interface LoadedServer extends Server {
   readonly bytes: number;
   /** A snapshot of everything but the keys. A second server makes it, so this one keeps them. */
   snapshotWithoutKeys(): Promise<Buffer>;
-  readonly containerId: string;
-  /** Stops and removes it. @throws Failure */
-  end(): Promise<void>;
 }
 
 /**
@@ -85,71 +71,46 @@ async function loadShard(
   const loadAgain = (): Promise<LoadedServer> => loadShard(engine, software, volume, shard, index, signal);
   const { product } = await serverVersionOf(engine, image, signal);
   const password = randomPassword(randomInt);
-  // Several servers run at once, and an engine may have a single network for all containers.
-  const port = randomInt(10_000, 32_000);
   const isLog = shard.file === APPEND_ONLY_FILE;
-  const conf = {
-    path: CONFIG,
-    content: configuration(port, password, modules, isLog),
-    mode: 0o600,
-    uid: 0,
-    gid: 0,
-  };
   const file = shellWord(shardPath(shard, index));
   // A server writes to its append-only file.
   const provide = isLog ? `cp ${file} ${WORK_DIR}` : `ln -s ${file} ${WORK_DIR}/${DUMP_FILE}`;
-  // Without its file, a server would start empty.
-  const link = `ls ${file} && mkdir ${WORK_DIR} && ${provide} || exit`;
-  const helper = await holdContainer(
-    engine,
-    {
-      image,
-      // The shell turns into the server; a process beside it stops the server when the input closes.
-      script: `${link}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${product}-server /${CONFIG}`,
-      volume: { name: volume, target: SAVED_DIR, readOnly: true },
-    },
-    (id) => putFiles(engine, id, '/', [conf], { signal }),
-    signal,
-  );
-  // It has no network and can only be reached through the engine.
-  const container = { id: helper.id, ip: undefined, publishedPort: undefined };
-  const target = serverTarget(engine, { name: shard.node, port, container }, async () => ({ password }));
-  const connection = new NodeConnection(target);
-  const end = async () => {
-    connection.close();
-    await helper.release();
+  const conf = { path: CONFIG, mode: 0o600, uid: 0, gid: 0 };
+  const options = {
+    name: shard.node,
+    image,
+    volume: { name: volume, target: SAVED_DIR, readOnly: true },
+    // Without its file, a server would start empty.
+    setup: `ls ${file} && mkdir ${WORK_DIR} && ${provide}`,
+    command: `${product}-server /${CONFIG}`,
+    waitingFor: text('Loading the backup of {0}', shard.node),
+    fill: (id: string, port: number) =>
+      putFiles(engine, id, '/', [{ ...conf, content: configuration(port, password, modules, isLog) }], {
+        signal,
+      }),
+    login: async () => ({ password }),
+    failure: (output: string) =>
+      replayFailure(shard.node, image, output) ?? loadFailure(shard.node, image, output),
   };
+  const server = await startTemporaryServer(engine, options, signal);
   try {
-    const info = await waitUntil(
-      text('Loading the backup of {0}', shard.node),
-      async () => {
-        if (helper.hasEnded())
-          throw (
-            replayFailure(shard.node, image, helper.words()) ?? loadFailure(shard.node, image, helper.words())
-          );
-        if (!READY.test(helper.words())) return new NotYet(`${shard.node}: still loading`);
-        try {
-          return parseInfo(String(await connection.run(['INFO'])));
-        } catch (error) {
-          return new NotYet(errorMessage(error));
-        }
-      },
-      { signal, timeoutMs: LOADED_MS, everyMs: 50 },
-    );
+    // On a busy engine, the first tunnels to many servers can time out.
+    const ask = () =>
+      server.connection.run(['INFO']).then(String, (error: unknown) => {
+        if (server.hasEnded()) throw options.failure(server.words());
+        return new NotYet(errorMessage(error));
+      });
+    const info = parseInfo(await waitUntil(options.waitingFor, ask, { signal, timeoutMs: LOADED_MS }));
     return {
-      name: shard.node,
-      connection,
-      containerId: helper.id,
+      ...server,
       keys: keyCounts(info),
       expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
-      losses: isLog ? replayLosses(shard.node, image, helper.words()) : [],
+      losses: isLog ? replayLosses(shard.node, image, server.words()) : [],
       bytes: memoryOf(info).data,
       snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
-      end,
     };
   } catch (error) {
-    await end();
-    if (PORT_TAKEN.test(helper.words())) return loadAgain();
+    await server.end();
     throw error;
   }
 }

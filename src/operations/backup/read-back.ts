@@ -5,8 +5,9 @@ import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
+import { LOADED_MS } from '../temporary-server';
 import type { Server } from './keyspace';
-import { LOADED_MS, withLoaded } from './loaded-server';
+import { withLoaded } from './loaded-server';
 import { loadedModules } from './modules';
 
 /** The server's own checker reads every value and the checksum, without the memory that loading them would take. */

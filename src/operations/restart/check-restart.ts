@@ -23,20 +23,20 @@ import { type Text, text } from '../../domain/text';
 import { containerOf, topologyStructure, usesTls } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
-import { LOADED_MS } from '../backup/loaded-server';
 import { loadedModules } from '../backup/modules';
 import { demandTls, fetchImage, serverVersionOf } from '../create/inspect-image';
 import { checkFailover } from '../failover/check-readiness';
 import { explained } from '../node-handle';
 import { readMemory } from '../read-memory';
 import { runningImage } from '../running-image';
+import { LOADED_MS, type TemporaryServer } from '../temporary-server';
 import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
 import { interruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
 import { changedConfig, nodesLacking, readConfig, reportedValues } from './node-config';
 import { returnOf } from './predecessor';
 import { settledTopology } from './settled-topology';
-import { OVERRIDDEN, Rejected, type Trial, type TrialServer, withTrialServer } from './trial-server';
+import { OVERRIDDEN, Rejected, type Trial, withTrialServer } from './trial-server';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
@@ -176,7 +176,7 @@ const COMMANDS = [
   'BGSAVE',
 ];
 
-async function demandCommands({ connection }: TrialServer): Promise<void> {
+async function demandCommands({ connection }: TemporaryServer): Promise<void> {
   const known = await connection.run(['COMMAND', 'INFO', ...COMMANDS]);
   const missing = COMMANDS.filter((_, i) => !(Array.isArray(known) && known[i]));
   if (missing.length > 0)
@@ -290,7 +290,7 @@ async function tryData(
  * @returns the loss, if it is accepted
  */
 async function demandRoom(
-  { name, connection }: TrialServer,
+  { name, connection }: TemporaryServer,
   master: Memory,
   operation: OperationContext,
 ): Promise<Text[]> {
@@ -313,7 +313,7 @@ async function demandRoom(
 async function tryWayBack(
   monitor: EngineMonitor,
   { topology, node, image }: Trial,
-  { connection, containerId }: TrialServer,
+  { connection, containerId }: TemporaryServer,
   dumpFile: string,
   operation: OperationContext,
 ): Promise<WayBack> {

@@ -6,10 +6,10 @@ import { isOwnSetting } from '../../domain/server-settings';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { LOADED_MS } from '../backup/loaded-server';
 import { loadedModules } from '../backup/modules';
 import { runningImage } from '../running-image';
 import { applySettings, readSettings } from '../server-settings';
+import { LOADED_MS } from '../temporary-server';
 import { changedConfig, type NodeConfig, readConfig } from './node-config';
 import { OVERRIDDEN, withTrialServer } from './trial-server';
 

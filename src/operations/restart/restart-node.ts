@@ -19,11 +19,11 @@ import { containerOf, masterOf } from '../../domain/topology';
 import { isDouble } from '../../monitor/discovery/discovery';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
-import { LOADED_MS } from '../backup/loaded-server';
 import { serverStartOf } from '../create/inspect-image';
 import { roleOf } from '../node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
 import { imageIdOf, runningImage } from '../running-image';
+import { LOADED_MS } from '../temporary-server';
 import { NotYet, waitUntil } from '../wait';
 import {
   compactAppendOnlyFile,

@@ -1,7 +1,5 @@
-import { randomInt } from 'node:crypto';
 import { posix } from 'node:path';
 import { copyFile, putFiles } from '../../docker/files';
-import { holdContainer } from '../../docker/helper-container';
 import { inspectImage } from '../../docker/images';
 import { withChange } from '../../domain/config/edit';
 import { DATA_DIR } from '../../domain/create/plan-topology';
@@ -14,12 +12,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf, usesTls } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { serverTarget } from '../../monitor/server-target';
-import { NodeConnection } from '../../redis/connection';
-import type { Server } from '../backup/keyspace';
-import { LOADED_MS } from '../backup/loaded-server';
 import { SERVER_GID, SERVER_UID, serverStartOf } from '../create/inspect-image';
-import { NotYet, waitUntil } from '../wait';
+import { startTemporaryServer, type TemporaryServer } from '../temporary-server';
 import { configFiles, type NodeConfig, serverCommand } from './node-config';
 
 export interface Trial {
@@ -31,17 +25,8 @@ export interface Trial {
   readonly snapshot?: { readonly container: string; readonly path: string };
 }
 
-export interface TrialServer extends Server {
-  readonly containerId: string;
-}
-
 /** A temporary server exited instead of starting. */
 export class Rejected extends Failure {}
-
-const READY = /ready to accept connections|Sentinel ID is/i;
-
-/** On the built-in engine, all containers share this machine's ports. */
-const PORT_TAKEN = /address already in use/i;
 
 export const trialPurpose = (topologyId: string): string => `trial-${topologyId}`;
 
@@ -53,16 +38,14 @@ export async function withTrialServer<T>(
   monitor: EngineMonitor,
   trial: Trial,
   signal: AbortSignal,
-  act: (server: TrialServer) => Promise<T>,
-  portsLeft = 5,
+  act: (server: TemporaryServer) => Promise<T>,
 ): Promise<T> {
   const { topology, node, image, snapshot } = trial;
   const engine = await monitor.connect();
   const { entrypoint } = await inspectImage(engine, image, signal);
   const { runsAs } = await serverStartOf(engine, image, signal);
   const command = [...entrypoint, ...(await serverCommand(engine, node, image, TRIAL_DIR))];
-  const port = randomInt(10_000, 22_000);
-  const fill = async (id: string): Promise<void> => {
+  const fill = async (id: string, port: number): Promise<void> => {
     const folder = { path: posix.basename(TRIAL_DIR), mode: 0o700, uid: SERVER_UID, gid: SERVER_GID };
     const files = configFiles(node, isolated(trial, port)).map((file) => ({
       ...file,
@@ -73,31 +56,20 @@ export async function withTrialServer<T>(
     for (const from of [tls, snapshot])
       if (from) await copyFile(engine, from, { container: id, folder: TRIAL_DIR }, signal);
   };
-  // The shell turns into the server; a process beside it stops the server when the input closes.
-  const script = `cd ${TRIAL_DIR}; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command.map(shellWord).join(' ')}`;
-  const options = { image, script, user: runsAs.user ?? '', purpose: trialPurpose(topology.id) };
-  const helper = await holdContainer(engine, options, fill, signal);
-  const place = {
+  const options = {
     name: node.name,
-    port,
-    container: { id: helper.id, ip: undefined, publishedPort: undefined },
+    image,
+    user: runsAs.user ?? '',
+    purpose: trialPurpose(topology.id),
+    setup: `cd ${TRIAL_DIR}`,
+    command: command.map(shellWord).join(' '),
+    waitingFor: text('{0}: waiting for a temporary server with its files', node.name),
+    fill,
+    login: async () => monitor.targetTo(node.id)?.login?.(),
+    failure: (output: string) => rejection(trial, output),
   };
-  const connection = new NodeConnection(
-    serverTarget(engine, place, async () => monitor.targetTo(node.id)?.login?.()),
-  );
-  try {
-    await waitUntil(
-      text('{0}: waiting for a temporary server with its files', node.name),
-      async () => helper.hasEnded() || READY.test(helper.words()) || new NotYet('still loading'),
-      { signal, timeoutMs: LOADED_MS },
-    );
-    if (!helper.hasEnded()) return await act({ name: node.name, connection, containerId: helper.id });
-    if (portsLeft === 0 || !PORT_TAKEN.test(helper.words())) throw rejection(trial, helper.words());
-  } finally {
-    connection.close();
-    await helper.release();
-  }
-  return withTrialServer(monitor, trial, signal, act, portsLeft - 1);
+  const server = await startTemporaryServer(engine, options, signal);
+  return act(server).finally(server.end);
 }
 
 function isolated({ config: { conf, nodesConf }, snapshot }: Trial, port: number): NodeConfig {

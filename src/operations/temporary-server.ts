@@ -1,0 +1,72 @@
+import { randomInt } from 'node:crypto';
+import type { Engine } from '../docker/engine';
+import { type HeldOptions, type HelperContainer, holdContainer } from '../docker/helper-container';
+import type { Failure } from '../domain/failure';
+import type { Login } from '../domain/secrets';
+import type { Text } from '../domain/text';
+import { serverTarget } from '../monitor/server-target';
+import { NodeConnection } from '../redis/connection';
+import { NotYet, waitUntil } from './wait';
+
+/** Loading several gigabytes takes a while. In ms. */
+export const LOADED_MS = 600_000;
+
+/** Until a server has logged this, whoever answers on its port may be another one, with other data. */
+const READY = /ready to accept connections|Sentinel ID is/i;
+
+/** On the built-in engine, all containers share this machine's ports. */
+const PORT_TAKEN = /address already in use/i;
+
+interface ServerOptions extends Omit<HeldOptions, 'script'> {
+  readonly name: string;
+  /** Shell commands: what has to succeed first, and the server itself. */
+  readonly setup: string;
+  readonly command: string;
+  readonly waitingFor: Text;
+  /** Puts the server's files into its container. */
+  fill(containerId: string, port: number): Promise<void>;
+  login(): Promise<Login | undefined>;
+  /** Explains why it exited instead of starting. */
+  failure(output: string): Failure;
+}
+
+/** A server without a network, reached through the engine. It ends when our process does. */
+export interface TemporaryServer extends Pick<HelperContainer, 'words' | 'hasEnded'> {
+  readonly name: string;
+  readonly connection: NodeConnection;
+  readonly containerId: string;
+  /** Stops and removes it. @throws Failure */
+  end(): Promise<void>;
+}
+
+/** Returns when the server has loaded its data. @throws Failure, Cancelled; nothing is left behind then */
+export async function startTemporaryServer(
+  engine: Engine,
+  options: ServerOptions,
+  signal: AbortSignal,
+): Promise<TemporaryServer> {
+  const { name, setup, command, waitingFor, fill, login, failure, ...held } = options;
+  // The shell turns into the server; a process beside it stops the server when the input closes.
+  const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
+  for (let portsLeft = 5; ; portsLeft--) {
+    const port = randomInt(10_000, 22_000);
+    const helper = await holdContainer(engine, { ...held, script }, (id) => fill(id, port), signal);
+    const container = { id: helper.id, ip: undefined, publishedPort: undefined };
+    const connection = new NodeConnection(serverTarget(engine, { name, port, container }, login));
+    const end = async (): Promise<void> => {
+      connection.close();
+      await helper.release();
+    };
+    const isReady = async (): Promise<true | NotYet> => {
+      if (helper.hasEnded()) throw failure(helper.words());
+      return READY.test(helper.words()) || new NotYet(`${name}: still loading`);
+    };
+    try {
+      await waitUntil(waitingFor, isReady, { signal, timeoutMs: LOADED_MS, everyMs: 50 });
+      return { ...helper, name, connection, containerId: helper.id, end };
+    } catch (error) {
+      await end();
+      if (portsLeft === 0 || !PORT_TAKEN.test(helper.words())) throw error;
+    }
+  }
+}

@@ -20,9 +20,9 @@ journey(
     await picture('2-replicas');
     await workbench.quickInput.choose('1 replica');
     await workbench.quickInput.choose('Rebalance after it has joined');
-    await workbench.dialog(`Add a shard to ${name}?`).waitFor();
+    await workbench.dialog(`Add ${name}-`).waitFor();
     await picture('3-plan');
-    await workbench.answerDialog(`Add a shard to ${name}?`, 'Add');
+    await workbench.answerDialog(`Add ${name}-`, 'Add');
     await workbench.notification(`Added to ${name}: `).waitFor();
     await workbench.notification(/Moved [\d,]+ slots with .* in/).waitFor();
     await dashboard.health('All 16384 slots are served by 4 masters').waitFor();

@@ -29,6 +29,6 @@ export async function proposeDrill(
     title: text('Start a failure drill on {0}? Everyone who uses it will be affected.', topology.name),
     remarks: [...bystanderWarnings(app.monitor, victim), plan.rescue.expect],
     lines: plan.steps,
-    run: (operation) => runDrill(app, topology, plan, { ...operation, report: operation.step }),
+    run: (operation, report = operation.step) => runDrill(app, topology, plan, { ...operation, report }),
   };
 }

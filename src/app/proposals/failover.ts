@@ -1,4 +1,4 @@
-import { type FailoverOutcome, stepLines } from '../../domain/failover/failover-plan';
+import { type FailoverOutcome, type Promotion, stepLines } from '../../domain/failover/failover-plan';
 import { planFailover } from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -38,6 +38,15 @@ export function proposeFailover(
   const [promotion] = plan.promotions;
   if (!promotion || !mayPromote)
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
+  return proposePromotion(app, topology, promotion);
+}
+
+/** Plans to promote a replica whose master is lost. */
+export function proposePromotion(
+  app: Application,
+  topology: TopologySnapshot,
+  promotion: Promotion,
+): FailoverProposal {
   return {
     title: text('Promote {0}?', promotion.to.name),
     remarks: promotion.givesUp,

@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { Application } from '../application';
-import { actOnNodes, NODE_ACTIONS, type NodeActionName } from '../node-actions';
+import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../node-actions';
 import { consequencesOf } from '../node-consequences';
 import { selectContainerNodes } from '../select-node';
 import type { Proposal } from './proposal';
@@ -58,11 +58,33 @@ export async function proposeNodeAction(
     action === 'start'
       ? nodesToStart(topology, wanted)
       : selectContainerNodes(topology, wanted).filter(CHANGES[action]);
-  const names = nodes.map(({ name }) => name);
   if (nodes.length === 0) {
     const summary = text('Nothing to do: the nodes are already in that state.');
     return { title: summary, remarks: [], lines: [], run: async () => ({ nodes: [], summary, remarks: [] }) };
   }
+  const proposal = await proposeActionOn(
+    app,
+    action,
+    nodes.map((node) => ({ node, topology })),
+  );
+  return {
+    ...proposal,
+    async run(operation) {
+      const loss = joinTexts(proposal.remarks, '. ');
+      refuseLoss(operation, loss ? [loss] : [], text('Nothing was changed.'));
+      return proposal.run(operation);
+    },
+  };
+}
+
+/** Plans an action on nodes of any topologies. The caller has its remarks confirmed. @throws Failure */
+export async function proposeActionOn(
+  app: Application,
+  action: NodeActionName,
+  chosen: readonly ChosenNode[],
+): Promise<Proposal<NodesChanged>> {
+  const nodes = chosen.map(({ node }) => node);
+  const names = nodes.map(({ name }) => name);
   const who = text('{0}', names.join(', '));
   const { warnings, ...options } = await consequencesOf(app.monitor, action, nodes);
   return {
@@ -70,9 +92,6 @@ export async function proposeNodeAction(
     remarks: warnings,
     lines: [],
     async run(operation) {
-      const loss = joinTexts(warnings, '. ');
-      refuseLoss(operation, loss ? [loss] : [], text('Nothing was changed.'));
-      const chosen = nodes.map((node) => ({ node, topology }));
       const remarks = await actOnNodes(app, action, chosen, operation, options);
       return {
         nodes: names,

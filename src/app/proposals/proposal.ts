@@ -12,8 +12,8 @@ export interface Question {
 }
 
 /**
- * A use case that has been planned, but has not changed anything. A dry run prints it, a tool has it confirmed, and the
- * API and the library run it at once.
+ * A use case that has been planned, but has not changed anything. A dry run prints it, the editor and the tools have it
+ * confirmed, and the API and the library run it at once.
  */
 export interface Proposal<Result> extends Question {
   /**
@@ -21,8 +21,8 @@ export interface Proposal<Result> extends Question {
    * @throws LossRefused, Failure, Cancelled
    */
   check?(operation: OperationContext): Promise<unknown>;
-  /** @throws Failure, Cancelled */
-  run(operation: OperationContext): Promise<Result>;
+  /** @param report gets updates that are too frequent for a log. @throws Failure, Cancelled */
+  run(operation: OperationContext, report?: (line: Text) => void): Promise<Result>;
 }
 
 /** The loss for which a proposal's checks would refuse it now. @throws Failure if it cannot run at all; Cancelled */

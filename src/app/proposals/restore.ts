@@ -1,12 +1,11 @@
 import { type Backup, totalKeys } from '../../domain/backup';
 import { Failure } from '../../domain/failure';
-import { formatCount } from '../../domain/format';
+import { formatBytes, formatCount } from '../../domain/format';
 import { programName } from '../../domain/programs/program-impact';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { connectedPrograms } from '../../monitor/connected-programs';
-import type { FoundData } from '../../operations/backup/data-sources';
 import { checkImport } from '../../operations/backup/import-data';
 import { checkRestore } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
@@ -54,20 +53,14 @@ export async function proposeImport(
   paths: readonly string[],
 ): Promise<Proposal<Text>> {
   const data = await findData(paths);
+  const source = text('It is replaced by the data in {0}.', paths.join(', '));
   return {
-    ...(await replacementQuestion(
-      app,
-      topology,
-      withRemarks(text('It is replaced by the data in {0}.', paths.join(', ')), data),
-    )),
+    ...(await replacementQuestion(app, topology, joinTexts([source, ...data.remarks], ' ') ?? source)),
+    lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
     check: (operation) => checkImport(app.monitor, data, topology.id, operation),
     run: (operation) => importData(app, paths, topology, operation),
   };
 }
-
-/** Adds to a sentence about files what was left out of them. */
-export const withRemarks = (sentence: Text, { remarks }: FoundData): Text =>
-  joinTexts([sentence, ...remarks], ' ') ?? sentence;
 
 /** Plans a new topology like the one that a backup was taken from, with its data. @throws Failure */
 export function proposeRestoreAsNew(app: Application, name: string, backup: Backup): Proposal<Text> {
@@ -82,7 +75,7 @@ export function proposeRestoreAsNew(app: Application, name: string, backup: Back
 }
 
 /** What to confirm before a topology's data is replaced. @param source says what replaces it */
-export async function replacementQuestion(
+async function replacementQuestion(
   { monitor }: Application,
   { name, nodes }: TopologySnapshot,
   source: Text,

@@ -1,7 +1,7 @@
 import { stepLines } from '../../domain/failover/failover-plan';
 import { Failure } from '../../domain/failure';
 import type { AdditionRequest } from '../../domain/scaling/plan-addition';
-import { planRemoval, type RemovalWay } from '../../domain/scaling/plan-removal';
+import { planRemoval, type RemovalPlan, type RemovalWay } from '../../domain/scaling/plan-removal';
 import { majorityOf } from '../../domain/scaling/sizes';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
@@ -27,6 +27,8 @@ export interface NamedAddition {
   readonly replicas?: number;
   /** Of sentinels. */
   readonly count?: number;
+  /** A majority of all sentinels if omitted. */
+  readonly quorum?: number;
 }
 
 /** Plans the addition of nodes. @throws Failure */
@@ -47,7 +49,7 @@ export async function proposeAddition(
 
 function additionRequest(
   topology: TopologySnapshot,
-  { kind, of, replicas = 1, count }: NamedAddition,
+  { kind, of, replicas = 1, count, quorum }: NamedAddition,
 ): AdditionRequest {
   switch (kind) {
     case 'shard':
@@ -64,13 +66,14 @@ function additionRequest(
     case 'sentinels': {
       const present = topology.nodes.filter((node) => node.intended === 'sentinel').length;
       const added = count ?? (present === 0 ? 3 : 1);
-      return { kind, count: added, quorum: majorityOf(present + added) };
+      return { kind, count: added, quorum: quorum ?? majorityOf(present + added) };
     }
   }
 }
 
 export interface RemovalProposal extends Proposal<Scaled> {
   readonly strategy: RemovalWay;
+  readonly plan: RemovalPlan;
 }
 
 /**
@@ -97,6 +100,7 @@ export function proposeNodeRemovals(
     const nodes = plan.leavers.map(({ name }) => name);
     return {
       strategy: plan.way,
+      plan,
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,
       lines: stepLines(plan.steps),

@@ -60,8 +60,8 @@ export function proposeCreation(
 
 export interface UpRequest {
   readonly spec: Spec;
-  /** Fields that the topology must have been created with, if it exists. */
-  readonly asked: TopologyFields;
+  /** Fields that the topology must have been created with, if it exists. If omitted, it is taken as it is. */
+  readonly asked?: TopologyFields;
   /** Identifies the topology file that describes it. */
   readonly mark?: string | undefined;
   readonly password?: string | undefined;
@@ -87,11 +87,11 @@ export async function proposeUp(
   if (!present) {
     // A dry run reports a missing file, too.
     await prepareSeed(app, seed);
-    if (asked.firstPort !== undefined) await demandFreePorts(app, spec);
+    if (asked?.firstPort !== undefined) await demandFreePorts(app, spec);
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
     return { ...proposeCreation(app, spec, password, seed), run: bring };
   }
-  if (!present.missing) await demandAsRequested(app, present, asked);
+  if (asked && !present.missing) await demandAsRequested(app, present, asked);
   const isIncomplete = present.state === 'incomplete';
   const stopped = startableNodes(present);
   const removed = present.missing && describeMissing(present.name, present.missing);
@@ -110,7 +110,7 @@ export async function proposeUp(
       if (!removed) return id;
       onNote(text('{0}. {1} was rebuilt around its volumes.', removed, present.name));
       // Only now is everything about it known.
-      await demandAsRequested(app, app.monitor.store.get(id) ?? present, asked);
+      if (asked) await demandAsRequested(app, app.monitor.store.get(id) ?? present, asked);
       return id;
     },
   };

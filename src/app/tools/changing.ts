@@ -1,12 +1,11 @@
-import { stepLines } from '../../domain/failover/failover-plan';
-import { repairText } from '../../domain/repair/repair';
 import { render, text } from '../../domain/text';
 import { failoverOutcome } from '../failover';
 import { plainRepair } from '../plain-topology';
 import { proposeDrill } from '../proposals/drill';
 import { proposeFailover } from '../proposals/failover';
+import { proposeRepair } from '../proposals/repair';
 import { proposeReshard } from '../proposals/reshard';
-import { applyRepair, planForFinding, shownSteps } from '../repair';
+import { planForFinding } from '../repair';
 import { markdownText } from '../reports/document';
 import { drillDocument } from '../reports/operation-reports';
 import { type AssistantTool, changingTool } from './tool';
@@ -63,23 +62,12 @@ export const repairTool: AssistantTool = changingTool(
   ({ topology }) => text('Repairing {0}', topology),
   async (app, input, open) => {
     const { id } = await open(input.topology);
-    const { examined, finding, plan, edits } = await planForFinding(
-      app,
-      id,
-      input.finding,
-      input.strategy ?? input.way,
-    );
+    const planned = await planForFinding(app, id, input.finding, input.strategy ?? input.way);
+    const proposal = proposeRepair(app, planned);
     return {
-      question: {
-        title: finding.what,
-        remarks: [repairText(plan.repair, examined.nodes), ...plan.givesUp, ...edits],
-        lines: stepLines(shownSteps(plan)),
-      },
+      question: { ...proposal, remarks: [...proposal.remarks, ...planned.edits] },
       async run({ operation, decide, translate }) {
-        const result = plainRepair(
-          await applyRepair(app, examined, finding, plan, operation, decide),
-          translate,
-        );
+        const result = plainRepair(await proposeRepair(app, planned, decide).run(operation), translate);
         return [
           result.resolved ? `Repaired and verified: ${result.summary}` : result.summary,
           ...result.remaining.map((left) => `- \`${left.id}\`: ${left.what} (${left.remedy})`),

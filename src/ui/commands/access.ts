@@ -27,6 +27,7 @@ import type { Command, CommandContext } from '../command-context';
 import { tellInTerminals } from '../context-keys';
 import { localize, t } from '../localize';
 import { firstFolder, writeChosenFile } from './chosen-files';
+import { confirm } from './confirm';
 import { inform, offerCommand, offerPassword } from './inform';
 import { pickDiscoveredNodes, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
@@ -245,15 +246,12 @@ export const chooseClientPlace: Command = async (from, args) => {
 
 /** Before discovered servers are changed, the user sees what will be sent to them. */
 async function confirmChange({ name, nodes }: TopologySnapshot, location: ClientLocation): Promise<void> {
-  const change = t('Change');
-  const detail = [
-    t('{0} was not created by this extension. Each of its {1} nodes will receive:', name, nodes.length),
-    '',
-    ...endpointCommands(location),
-  ].join('\n');
-  const question = t('Change the endpoints that the nodes of {0} announce?', name);
-  if ((await window.showWarningMessage(question, { modal: true, detail }, change)) !== change)
-    throw new Cancelled();
+  const title = text('Change the endpoints that the nodes of {0} announce?', name);
+  const remarks = [
+    text('{0} was not created by this extension. All {1} nodes are changed.', name, nodes.length),
+  ];
+  const lines = endpointCommands(location).map((command) => text('{0}', command));
+  await confirm({ title, remarks, lines }, t('Change'));
 }
 
 /**

@@ -1,7 +1,6 @@
-import { window, workspace } from 'vscode';
+import { workspace } from 'vscode';
 import { type ApplyProposal, proposeApply } from '../../app/proposals/apply';
 import { proposeCopy } from '../../app/proposals/copy';
-import type { Question } from '../../app/proposals/proposal';
 import { programsDocument } from '../../app/reports/operation-reports';
 import { changeRequest, fromOtherFile } from '../../app/requested-changes';
 import { queryTopology } from '../../app/topologies';
@@ -14,7 +13,6 @@ import {
 import { type ApplyRequest, specOfCopy } from '../../domain/apply/wanted-spec';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled } from '../../domain/failure';
-import type { OperationContext } from '../../domain/operation-context';
 import { programsOutcome } from '../../domain/programs/program-impact';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
@@ -26,10 +24,9 @@ import { askForChanges } from '../wizard/changes';
 import { type Draft, surroundingsOf } from '../wizard/draft';
 import { imageStep, nameStep } from '../wizard/name-image';
 import { askInTurn, type Step } from '../wizard/prompt';
-import { askingAboutLoss } from './accept-loss';
+import { confirm, confirmAndRun, runWithProgress } from './confirm';
 import { inform, offerCommand, offerPassword } from './inform';
 import { pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
 import { fileOf, updateFile } from './update-file';
 
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
@@ -79,7 +76,7 @@ export async function reviewAndApply(
   const { name, shape } = topology;
   let proposal: ApplyProposal;
   try {
-    proposal = await withProgress(context, t('Planning the changes to {0}', name), (operation) =>
+    proposal = await runWithProgress(context, t('Planning the changes to {0}', name), (operation) =>
       proposeApply(context, topology, request, operation),
     );
   } catch (error) {
@@ -96,7 +93,7 @@ export async function reviewAndApply(
       t('Apply'),
     );
   const at = monitor.now();
-  const applied = await withProgress(context, t('Changing {0}', name), proposal.run);
+  const applied = await runWithProgress(context, t('Changing {0}', name), proposal.run);
   const { summary, programs, backup } = applied;
   const kept = backup === undefined ? [] : [text('The previous data is kept as "{0}".', backup)];
   const remarks = [...applied.remarks, ...kept];
@@ -146,8 +143,12 @@ async function offerCopy(
   const suggested = { ...wanted, name: freeName(source.name, await surroundings.takenNames()) };
   const { name } = await ask(t('Create a copy of {0}', source.name), nameStep(surroundings), suggested);
   const proposal = await proposeCopy(context, source, { wanted, name, mark });
-  await confirm(proposal, t('Create'));
-  const { id, summary, remarks } = await withProgress(context, t('Creating {0}', name), proposal.run);
+  const { id, summary, remarks } = await confirmAndRun(
+    context,
+    proposal,
+    t('Create'),
+    t('Creating {0}', name),
+  );
   await context.reveal(id);
   inform(
     context.log,
@@ -163,25 +164,6 @@ async function ask(title: string, step: Step<Draft>, spec: Spec): Promise<Spec> 
   if (!draft) throw new Cancelled();
   return draft.spec;
 }
-
-/** @throws Cancelled if the user declines */
-async function confirm({ title, remarks, lines }: Question, yes: string): Promise<void> {
-  const detail = [...remarks.map(localize), '', ...lines.map((line) => `• ${localize(line)}`)]
-    .join('\n')
-    .trim();
-  if ((await window.showWarningMessage(localize(title), { modal: true, detail }, yes)) !== yes)
-    throw new Cancelled();
-}
-
-/** Shows progress, and asks about a loss that the work refuses. */
-const withProgress = <T>(
-  { log }: CommandContext,
-  title: string,
-  work: (operation: OperationContext) => Promise<T>,
-): Promise<T> =>
-  askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(log, title, true, (operation) => work({ ...operation, acceptLoss })),
-  );
 
 function paragraph(summary: Text, remarks: readonly Text[]): string {
   const more = joinTexts(remarks, ' ');

@@ -1,15 +1,14 @@
 import { basename, dirname } from 'node:path';
 import { Uri, window } from 'vscode';
-import { appendOnlyBeside, exportBackup, findData, importData } from '../../app/backup';
-import { withRemarks } from '../../app/proposals/restore';
+import { appendOnlyBeside, exportBackup } from '../../app/backup';
+import { proposeImport } from '../../app/proposals/restore';
 import { exportFolderName } from '../../domain/backup';
 import { Cancelled, Failure } from '../../domain/failure';
-import { formatBytes } from '../../domain/format';
 import { text } from '../../domain/text';
 import type { Command } from '../command-context';
 import { localize, t } from '../localize';
 import { backupIdsOf } from '../tree/top-rows';
-import { confirmReplacement, pickBackup, savedData, whileReplacing } from './backup';
+import { pickBackup, replaceData, savedData } from './backup';
 import { firstFolder } from './chosen-files';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
@@ -28,17 +27,8 @@ export const importDataCommand: Command = async (from, args) => {
   });
   if (!chosen?.length) throw new Cancelled();
   const paths = await orDataFolder(await withOtherShards(chosen.map(pathOf)));
-  const data = await findData(paths);
-  const files = data.sources.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`).join(', ');
-  await confirmReplacement(
-    context,
-    topology,
-    withRemarks(text('It is replaced by the data in {0}.', files), data),
-  );
-  const what = await whileReplacing(context, t('Importing data into {0}', topology.name), (operation) =>
-    importData(context, paths, topology, operation),
-  );
-  void window.showInformationMessage(localize(what));
+  const proposal = await proposeImport(context, await context.monitor.query(topology.id), paths);
+  await replaceData(context, proposal, t('Importing data into {0}', topology.name));
 };
 
 /** In remote windows, the file dialog can select only one file, but an exported cluster has one for each shard. */

@@ -1,6 +1,7 @@
 import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
-import { createBackup, deleteBackups, restoreAnew, restoreBackup } from '../../app/backup';
-import { replacementQuestion } from '../../app/proposals/restore';
+import { createBackup, deleteBackups, restoreAnew } from '../../app/backup';
+import type { Proposal } from '../../app/proposals/proposal';
+import { proposeRestore } from '../../app/proposals/restore';
 import { type BackupList, listBackups } from '../../docker/volumes';
 import {
   type Backup,
@@ -11,9 +12,8 @@ import {
 } from '../../domain/backup';
 import { topologyCapabilities } from '../../domain/capabilities';
 import { describeShape } from '../../domain/describe';
-import { Cancelled, errorMessage, Failure } from '../../domain/failure';
+import { Cancelled, Failure } from '../../domain/failure';
 import { formatBytes, formatCount } from '../../domain/format';
-import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { nameProblem } from '../../domain/validate-spec';
@@ -23,8 +23,7 @@ import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { selectedFirst, selectedRow } from '../tree/selection';
 import { backupIdsOf } from '../tree/top-rows';
-import { askingAboutLoss } from './accept-loss';
-import { confirmDeletion } from './confirm';
+import { confirm, confirmAndRun, runWithProgress } from './confirm';
 import { inform, newPasswordNote, offerPassword } from './inform';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
@@ -54,7 +53,7 @@ export const saveDataCommand: Command = async (from, args) => {
     createBackup(context, topology, name, operation),
   );
   void window.showInformationMessage(localize(what));
-  await monitor.relist().catch((error: unknown) => log.warn(`list after saving: ${errorMessage(error)}`));
+  await monitor.relistAfterwards();
 };
 
 /** Restores a backup, either into an existing topology, whose data it replaces, or into a new one like the original. */
@@ -67,25 +66,22 @@ export const restoreDataCommand: Command = async (from, args) => {
   const title = given ? t('Restore a backup into {0}', given.name) : t('Restore a backup');
   const backup = meant === undefined ? await pickBackup(monitor, title) : await savedData(monitor, meant);
   const target = given ?? (await chooseRestoreTarget(monitor, backup));
-  if (target === 'new') await intoNew(context, backup);
-  else await into(context, backup, target);
+  if (target === 'new') return intoNew(context, backup);
+  const proposal = await proposeRestore(context, await monitor.query(target.id), backup);
+  await replaceData(context, proposal, t('Restoring data into {0}', target.name));
 };
 
-/** Runs a restore or an import with progress, and asks the user if it would lose something. */
-export async function whileReplacing<T>(
-  { monitor, log }: CommandContext,
-  title: string,
-  act: (operation: OperationContext) => Promise<T>,
-): Promise<T> {
+/** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
+export async function replaceData(
+  context: CommandContext,
+  proposal: Proposal<Text>,
+  doing: string,
+): Promise<void> {
   try {
-    return await askingAboutLoss((acceptLoss) =>
-      withNotificationProgress(log, title, true, (operation) => act({ ...operation, acceptLoss })),
-    );
+    inform(context.log, localize(await confirmAndRun(context, proposal, t('Replace'), doing)));
   } finally {
-    // List again: the previous data may have been kept as a backup.
-    await monitor
-      .relist()
-      .catch((error: unknown) => log.warn(`list after restoring: ${errorMessage(error)}`));
+    // The previous data may have been kept as a backup.
+    await context.monitor.relistAfterwards();
   }
 }
 
@@ -95,34 +91,6 @@ export async function savedData(monitor: EngineMonitor, id: string): Promise<Bac
   const found = backups.find((backup) => backup.id === id);
   if (!found) throw new Failure(text('This backup no longer exists.'));
   return found;
-}
-
-/** @param replacement a sentence about the new data. @throws Cancelled */
-export async function confirmReplacement(
-  context: CommandContext,
-  target: TopologySnapshot,
-  replacement: Text,
-): Promise<void> {
-  const now = await context.monitor.query(target.id);
-  const { title, remarks } = await replacementQuestion(context, now, replacement);
-  const [question, detail] = [localize(title), remarks.map(localize).join('\n')];
-  const replace = t('Replace');
-  if ((await window.showWarningMessage(question, { modal: true, detail }, replace)) !== replace)
-    throw new Cancelled();
-}
-
-async function into(context: CommandContext, backup: Backup, target: TopologySnapshot): Promise<void> {
-  const keys = formatCount(totalKeys(backup));
-  await confirmReplacement(
-    context,
-    target,
-    text('It is replaced by "{0}" (keys: {1}), without keys that have expired since.', backup.name, keys),
-  );
-  const title = t('Restoring data into {0}', target.name);
-  const what = await whileReplacing(context, title, (operation) =>
-    restoreBackup(context, backup, target, operation),
-  );
-  void window.showInformationMessage(localize(what));
 }
 
 async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
@@ -138,7 +106,7 @@ async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
   });
   if (name === undefined) throw new Cancelled();
   const title = t('Creating {0}', name.trim());
-  const { id, what } = await whileReplacing(context, title, (operation) =>
+  const { id, what } = await runWithProgress(context, title, (operation) =>
     restoreAnew(context, backup, name.trim(), operation),
   );
   const { log, reveal } = context;
@@ -166,6 +134,15 @@ export const deleteSavedDataCommand: Command = async (from, args) => {
   await confirmDeletion(chosen.map(({ name }) => name));
   await withViewProgress(log, (operation) => deleteBackups(monitor, chosen, operation));
 };
+
+/** @throws Cancelled */
+function confirmDeletion(names: readonly string[]): Promise<void> {
+  const [first = '', ...more] = names;
+  const title =
+    more.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
+  const listed = more.length === 0 ? [] : [text('{0}', names.join(', '))];
+  return confirm({ title, remarks: [...listed, text('This cannot be undone.')], lines: [] }, t('Delete'));
+}
 
 async function choose(
   engineName: string,

@@ -1,65 +1,41 @@
 import { window } from 'vscode';
-import type { ChosenNode, NodeActionName, RestartOptions } from '../../app/node-actions';
-import { consequencesOf } from '../../app/node-consequences';
-import { type FailoverStep, stepLines } from '../../domain/failover/failover-plan';
+import type { Proposal, Question } from '../../app/proposals/proposal';
 import { Cancelled } from '../../domain/failure';
-import type { Text } from '../../domain/text';
-import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { localize, t } from '../localize';
-import { withViewProgress } from './progress';
+import type { CommandContext } from '../command-context';
+import { localize } from '../localize';
+import { askingAboutLoss } from './accept-loss';
+import { type Act, withNotificationProgress } from './progress';
 
 /**
- * Shows which commands will be sent to which nodes, and the consequences, before anything is done.
+ * Asks in a dialog before anything is changed.
  * @param yes label of the confirming button
  * @throws Cancelled if the user declines
  */
-export async function confirmPlan(
-  question: string,
-  remarks: readonly Text[],
-  steps: readonly FailoverStep[],
-  yes: string,
-): Promise<void> {
-  const detail = [...remarks.map(localize), '', ...stepLines(steps).map(localize)].join('\n');
-  if ((await window.showWarningMessage(question, { modal: true, detail }, yes)) !== yes)
+export async function confirm({ title, remarks, lines }: Question, yes: string): Promise<void> {
+  const detail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
+  if ((await window.showWarningMessage(localize(title), { modal: true, detail }, yes)) !== yes)
     throw new Cancelled();
 }
+
+/** Shows progress that can be canceled, and asks about a loss that the work refuses. @throws Failure, Cancelled */
+export const runWithProgress = <T>({ log }: CommandContext, title: string, work: Act<T>): Promise<T> =>
+  askingAboutLoss((acceptLoss) =>
+    withNotificationProgress(log, title, true, (operation, report) =>
+      work({ ...operation, acceptLoss }, report),
+    ),
+  );
 
 /**
- * Asks for confirmation if an action on nodes deletes data, or also affects servers that were not chosen.
- * @returns what the user has agreed to
- * @throws Cancelled if the user declines
+ * Carries out a proposal if the user agrees.
+ * @param doing title of the progress notification
+ * @throws Failure, Cancelled
  */
-export async function confirmNodeAction(
-  monitor: EngineMonitor,
-  action: NodeActionName,
-  chosen: readonly ChosenNode[],
-): Promise<RestartOptions> {
-  const nodes = chosen.map(({ node }) => node);
-  const { warnings, ...agreed } = await withViewProgress(monitor.log, () =>
-    consequencesOf(monitor, action, nodes),
-  );
-  await confirmWarnings(warnings);
-  return agreed;
-}
-
-export const confirmStop = (monitor: EngineMonitor, chosen: readonly ChosenNode[]): Promise<unknown> =>
-  confirmNodeAction(monitor, 'stop', chosen);
-
-/** Asks for confirmation if there are warnings. @throws Cancelled */
-export async function confirmWarnings(warnings: readonly Text[]): Promise<void> {
-  if (warnings.length === 0) return;
-  const yes = t('Continue');
-  const answer = await window.showWarningMessage(warnings.map(localize).join('\n'), { modal: true }, yes);
-  if (answer !== yes) throw new Cancelled();
-}
-
-/** Asks for confirmation before backups are deleted. @throws Cancelled */
-export async function confirmDeletion(names: readonly string[]): Promise<void> {
-  const remove = t('Delete');
-  const [first = ''] = names;
-  const question =
-    names.length === 1 ? t('Delete the backup "{0}"?', first) : t('Delete {0} backups?', names.length);
-  const detail = [...(names.length === 1 ? [] : [...names, '']), t('This cannot be undone.')].join('\n');
-  if ((await window.showWarningMessage(question, { modal: true, detail }, remove)) !== remove)
-    throw new Cancelled();
+export async function confirmAndRun<T>(
+  context: CommandContext,
+  proposal: Proposal<T>,
+  yes: string,
+  doing: string,
+): Promise<T> {
+  await confirm(proposal, yes);
+  return runWithProgress(context, doing, proposal.run);
 }

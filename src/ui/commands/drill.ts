@@ -1,11 +1,12 @@
 import { env, Uri, window } from 'vscode';
-import { bystanderWarnings, planPossibleDrill, runDrill, undoInterruptedDrill } from '../../app/drill';
+import { undoInterruptedDrill } from '../../app/drill';
+import { proposeDrill } from '../../app/proposals/drill';
 import { type Document, markdownText } from '../../app/reports/document';
 import { drillDocument, programsDocument } from '../../app/reports/operation-reports';
 import { TopologyBusy } from '../../app/topology-locks';
 import { describeNode } from '../../domain/describe';
 import { FAULT_WORDS, FAULTS, type Fault } from '../../domain/drill/faults';
-import { type DrillPlan, possibleFaults } from '../../domain/drill/plan-drill';
+import { possibleFaults } from '../../domain/drill/plan-drill';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -17,9 +18,8 @@ import type { Command, CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
 import { firstFolder, placeOf, writeChosenFile } from './chosen-files';
-import { confirmWarnings } from './confirm';
+import { confirmAndRun } from './confirm';
 import { pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
 import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /** Breaks a node while clients write, and opens the report on it. The second argument may specify the fault. */
@@ -27,17 +27,11 @@ export const drillCommand: Command = async (from, args) => {
   const [id, wanted] = args;
   const which = text('Select a topology for the failure drill');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'switchable');
-  const { monitor, log } = context;
-  const topology = await monitor.query(chosen.id);
+  const topology = await context.monitor.query(chosen.id);
   const node = topology.nodes.find((n) => n.id === id) ?? (await chooseVictim(topology));
   const fault = FAULTS.find((one) => one === wanted) ?? (await chooseFault(node, topology));
-  const plan = await planPossibleDrill(monitor, topology, node, fault);
-  await confirmWarnings(bystanderWarnings(monitor, node));
-  await confirm(topology, plan);
-  const title = t('Failure drill on {0}', node.name);
-  const drill = await withNotificationProgress(log, title, true, (operation, report) =>
-    runDrill(context, topology, plan, { ...operation, report }),
-  );
+  const proposal = await proposeDrill(context, topology, { node: node.id, fault });
+  const drill = await confirmAndRun(context, proposal, t('Start'), t('Failure drill on {0}', node.name));
   context.openDashboard(topology.id, { drill: drill.at });
 };
 
@@ -100,14 +94,6 @@ async function chooseFault(node: NodeSnapshot, topology: TopologySnapshot): Prom
   const placeHolder = t('Select what happens to {0} while a program writes', node.name);
   const picked = await quickPick(items, { placeHolder, matchOnDetail: true });
   return picked.fault;
-}
-
-async function confirm({ name }: TopologySnapshot, { rescue: recovery, steps }: DrillPlan): Promise<void> {
-  const lines = steps.map((step, i) => `${i + 1}. ${localize(step)}`);
-  const detail = [localize(recovery.expect), '', ...lines].join('\n');
-  const yes = t('Start');
-  const message = t('Start a failure drill on {0}? Everyone who uses it will be affected.', name);
-  if ((await window.showWarningMessage(message, { modal: true, detail }, yes)) !== yes) throw new Cancelled();
 }
 
 /** Ids of the interrupted drills that this window has already handled. */

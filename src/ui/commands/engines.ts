@@ -17,6 +17,7 @@ import { BUILT_IN_COMMAND } from '../docker-contexts';
 import { t } from '../localize';
 import { settings } from '../settings';
 import { selectedFirst, selectedRow } from '../tree/selection';
+import { confirm } from './confirm';
 import { withViewProgress } from './progress';
 import { growingQuickPick, quickPick } from './quick-pick';
 
@@ -154,14 +155,8 @@ export const startBuiltIn: Command = async ({ monitor, log }) => {
 
 /** Stops the built-in engine and deletes everything on it, after confirmation. */
 export const removeBuiltIn: Command = async ({ monitor, log }) => {
-  const remove = t('Remove');
-  const detail = t('All its topologies, their data, backups and images will be removed.');
-  const answer = await window.showWarningMessage(
-    t('Remove the built-in engine?'),
-    { modal: true, detail },
-    remove,
-  );
-  if (answer !== remove) throw new Cancelled();
+  const remarks = [text('All its topologies, their data, backups and images will be removed.')];
+  await confirm({ title: text('Remove the built-in engine?'), remarks, lines: [] }, t('Remove'));
   // First, because a window whose settings name it would start it again.
   if (settings.dockerContext() === BUILT_IN) await settings.setDockerContext('');
   await settings.setEnginesBeside(settings.enginesBeside().filter((one) => one !== BUILT_IN));

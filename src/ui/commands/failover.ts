@@ -1,26 +1,18 @@
-import { window } from 'vscode';
-import { failOver, failoverOutcome, promoteReplica } from '../../app/failover';
-import {
-  type Candidate,
-  type FailoverOutcome,
-  type FailoverPlan,
-  type FailoverStep,
-  type Promotion,
-  stepLines,
-} from '../../domain/failover/failover-plan';
+import { failoverOutcome } from '../../app/failover';
+import { proposeFailover, proposePromotion } from '../../app/proposals/failover';
+import type { Candidate, FailoverPlan, Promotion } from '../../domain/failover/failover-plan';
 import { candidates, planFailover, planForShard, shardFor } from '../../domain/failover/plan-failover';
-import { Cancelled, Failure } from '../../domain/failure';
+import { Failure } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
-import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { observedRole, type Shard, topologyStructure } from '../../domain/topology';
-import type { Command, CommandContext } from '../command-context';
+import type { Command } from '../command-context';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
-import { askingAboutLoss } from './accept-loss';
+import { confirmAndRun } from './confirm';
+import { inform } from './inform';
 import { pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
 import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /**
@@ -32,24 +24,15 @@ export const failoverCommand: Command = async (from, args) => {
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const topology = await context.monitor.query(chosen.id);
   const plan = await choosePlan(topology, args[0]);
-  if (plan.kind === 'failover') {
-    await confirm(
-      t('Fail over from {0} to {1}?', plan.master.name, plan.to.name),
-      plan.cost,
-      plan.steps,
-      t('Fail Over'),
-    );
-    await carryOut(context, topology, (operation) => failOver(context, topology, plan.to.id, operation));
-    return;
-  }
-  const way = await choosePromotion(topology, plan);
-  await confirm(
-    t('Promote {0} to master?', way.to.name),
-    [plan.why, ...way.givesUp],
-    way.steps,
-    t('Promote'),
-  );
-  await carryOut(context, topology, (operation) => promoteReplica(context, topology, way, operation));
+  const proposal =
+    plan.kind === 'failover'
+      ? proposeFailover(context, topology, plan.to.id)
+      : proposePromotion(context, topology, await choosePromotion(topology, plan));
+  const remarks = [...(plan.kind === 'cannot' ? [plan.why] : []), ...proposal.remarks];
+  const yes = proposal.promotes ? t('Promote') : t('Fail Over');
+  const doing = t('Failover of {0}', topology.name);
+  const outcome = await confirmAndRun(context, { ...proposal, remarks }, yes, doing);
+  inform(context.log, localize(failoverOutcome(outcome)));
 };
 
 /**
@@ -115,30 +98,4 @@ async function choosePromotion(
   }));
   const picked = await quickPick(items, { placeHolder: localize(plan.why) });
   return picked.promotion;
-}
-
-async function confirm(
-  question: string,
-  cost: readonly Text[],
-  steps: readonly FailoverStep[],
-  yes: string,
-): Promise<void> {
-  const detail = [...cost.map(localize), '', ...stepLines(steps).map(localize)].join('\n');
-  if ((await window.showWarningMessage(question, { modal: true, detail }, yes)) !== yes)
-    throw new Cancelled();
-}
-
-/** Runs a failover while showing its progress, then reports the outcome. */
-async function carryOut(
-  { log }: CommandContext,
-  { name }: TopologySnapshot,
-  act: (operation: OperationContext) => Promise<FailoverOutcome>,
-): Promise<void> {
-  const result = await askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(log, t('Failover of {0}', name), true, (operation) =>
-      act({ ...operation, acceptLoss }),
-    ),
-  );
-  // Not awaited: the user may leave the notification open.
-  void window.showInformationMessage(localize(failoverOutcome(result)));
 }

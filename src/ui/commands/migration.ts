@@ -18,10 +18,8 @@ import type { MoveForm } from '../../protocol';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { isSelected } from '../tree/selection';
-import { askingAboutLoss } from './accept-loss';
-import { confirmPlan } from './confirm';
+import { confirm, runWithProgress } from './confirm';
 import { chooseMigration, pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
 import { runCommand } from './run-command';
 
 export const reshardCommand = moveForm('reshard', text('Select a cluster to reshard'));
@@ -116,17 +114,17 @@ export function moveBack(context: CommandContext, topologyId: string, done: read
     const topology = await context.monitor.query(topologyId);
     const moves = planMoveBack(topology, done);
     const nameOf = (id: string): string => findNodeByName(topology, id).name;
-    const steps = moves.map(({ from, to, slots }) => ({
-      what: text('{0} → {1}: {2} slots', nameOf(from), nameOf(to), countSlots(slots)),
-      node: nameOf(from),
-      commands: [formatSlots(slots, SHOWN_RANGES)],
-    }));
-    await confirmPlan(
-      t('Move these slots back?'),
-      [text('They move with the keys that they have now.')],
-      steps,
-      t('Move Back'),
+    const lines = moves.map(({ from, to, slots }) =>
+      text(
+        '{0} slots from {1} to {2}: {3}',
+        countSlots(slots),
+        nameOf(from),
+        nameOf(to),
+        formatSlots(slots, SHOWN_RANGES),
+      ),
     );
+    const remarks = [text('They move with the keys that they have now.')];
+    await confirm({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
     await startMoving(context, topologyId, moves, undefined);
   });
 }
@@ -137,21 +135,20 @@ export function moveBack(context: CommandContext, topologyId: string, done: read
  * @throws what `act` throws
  */
 async function showMigration(
-  { log, migrations }: CommandContext,
+  context: CommandContext,
   topology: TopologySnapshot,
   title: string,
   act: (operation: OperationContext) => Promise<MigrationResult>,
   { fromDashboard = false } = {},
 ): Promise<void> {
-  const result = await askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(log, title, true, (operation, report) => {
-      const end = migrations.onChange((id) => {
-        const progress = id === topology.id ? migrations.of(id) : undefined;
-        if (progress) report(migrationLine(progress));
-      });
-      return act({ ...operation, acceptLoss }).finally(end);
-    }),
-  );
+  const { migrations } = context;
+  const result = await runWithProgress(context, title, (operation, report) => {
+    const end = migrations.onChange((id) => {
+      const progress = id === topology.id ? migrations.of(id) : undefined;
+      if (progress) report(migrationLine(progress));
+    });
+    return act(operation).finally(end);
+  });
   // The activity has the outcome, in the place where the form was.
   if (fromDashboard && result.remarks.length === 0) return;
   void window.showInformationMessage([migrationEnd(result), ...result.remarks].map(localize).join(' '));

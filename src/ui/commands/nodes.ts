@@ -1,16 +1,17 @@
 import { env, ThemeIcon, window } from 'vscode';
-import { actOnNodes, NODE_ACTIONS, type NodeActionName } from '../../app/node-actions';
+import { type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../../app/node-actions';
+import { proposeActionOn } from '../../app/proposals/nodes';
 import { cliLoginOf } from '../../app/redis-cli';
 import { type Published, publishedAt } from '../../domain/addresses';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
-import type { Command } from '../command-context';
+import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { NodeTerminal } from '../redis-cli-terminal';
 import { settings } from '../settings';
-import { confirmNodeAction } from './confirm';
+import { confirm } from './confirm';
 import { pickDiscoveredNodes, pickNodes } from './pick';
 import { withViewProgress } from './progress';
 
@@ -21,19 +22,22 @@ import { withViewProgress } from './progress';
 function nodeCommand(name: NodeActionName, which: Text): Command {
   return async (from, args) => {
     const { context, chosen } = await pickNodes(from, args, which, NODE_ACTIONS[name].able);
-    const agreed = await confirmNodeAction(context.monitor, name, chosen);
-    showRemarks(
-      await withViewProgress(context.log, (operation) =>
-        actOnNodes(context, name, chosen, operation, agreed),
-      ),
-    );
+    await actOn(context, name, chosen);
   };
 }
 
-/** Not awaited: the user may leave the notifications open. */
-export function showRemarks(remarks: readonly { readonly what: Text }[]): void {
-  for (const { what } of remarks) void window.showWarningMessage(localize(what));
-}
+/** Asks first if the action deletes data, or also affects servers that were not chosen. @throws Failure, Cancelled */
+export const actOn = (
+  context: CommandContext,
+  action: NodeActionName,
+  chosen: readonly ChosenNode[],
+): Promise<void> =>
+  withViewProgress(context.log, async (operation) => {
+    const proposal = await proposeActionOn(context, action, chosen);
+    if (proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
+    for (const remark of (await proposal.run(operation)).remarks)
+      void window.showWarningMessage(localize(remark));
+  });
 
 export const startCommand = nodeCommand('start', text('Select a node to start'));
 

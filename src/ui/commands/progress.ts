@@ -5,7 +5,7 @@ import { render, type Text } from '../../domain/text';
 import { localize } from '../localize';
 import { VIEW_ID } from '../tree/tree-view';
 
-type Act<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
+export type Act<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
 
 /** Shows progress in the tree view, for short operations. */
 export function withViewProgress<T>(log: Log, work: (operation: OperationContext) => Promise<T>): Promise<T> {

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { env, type MessageItem, window, workspace } from 'vscode';
 import { diagnoseTopology } from '../../app/diagnose';
-import { applyRepair, planRepair, type RepairResult, shownSteps, verifyTopology } from '../../app/repair';
+import { proposeRepair } from '../../app/proposals/repair';
+import { planRepair, type RepairResult, verifyTopology } from '../../app/repair';
 import { verifyDocument } from '../../app/reports/operation-reports';
 import { reportOf } from '../../app/survey';
 import { Cancelled, existing, Failure } from '../../domain/failure';
@@ -19,8 +20,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t, translate } from '../localize';
-import { askingAboutLoss } from './accept-loss';
-import { confirmPlan } from './confirm';
+import { confirmAndRun } from './confirm';
 import { inform, offerCommand } from './inform';
 import { pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
@@ -104,18 +104,8 @@ export const fixCommand: Command = async (from, args) => {
     return;
   }
   const plan = await choosePlan(await planRepair(context, topology.id, finding));
-  await confirmPlan(
-    localize(finding.what),
-    [repairText(plan.repair, topology.nodes), ...plan.givesUp],
-    shownSteps(plan),
-    t('Repair'),
-  );
-  const result = await askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(context.log, t('Repairing {0}', topology.name), true, (operation) =>
-      applyRepair(context, topology, finding, plan, { ...operation, acceptLoss }, decideConflict),
-    ),
-  );
-  showResult(context, result);
+  const proposal = proposeRepair(context, { examined: topology, finding, plan }, decideConflict);
+  showResult(context, await confirmAndRun(context, proposal, t('Repair'), t('Repairing {0}', topology.name)));
 };
 
 function showResult({ log }: CommandContext, result: RepairResult): void {

@@ -1,10 +1,10 @@
 import { type QuickPickItem, window } from 'vscode';
-import { addNodes, finishAddition, planAddition, removeAddition, removeNode } from '../../app/scaling';
+import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../app/proposals/scaling';
+import { finishAddition, removeAddition } from '../../app/scaling';
 import { canRemoveNodes } from '../../domain/capabilities';
-import { Cancelled, Failure } from '../../domain/failure';
+import { Failure } from '../../domain/failure';
 import { sentinelViews } from '../../domain/node-health';
-import type { AdditionPlan, AdditionRequest } from '../../domain/scaling/plan-addition';
-import { planRemoval, type RemovalPlan } from '../../domain/scaling/plan-removal';
+import type { RemovalPlan } from '../../domain/scaling/plan-removal';
 import { majorityOf, quorumRemarks } from '../../domain/scaling/sizes';
 import { countSlots, formatSlots } from '../../domain/slots/slot-ranges';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -14,12 +14,12 @@ import { allTopologies, ensureListed } from '../../monitor/known-topologies';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
-import { askingAboutLoss } from './accept-loss';
-import { confirmPlan } from './confirm';
+import { confirm, confirmAndRun } from './confirm';
+import { inform } from './inform';
 import { rebalanceOnto } from './migration';
 import { pickNodes, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle, quickPick } from './quick-pick';
 
 /** Adds a replica to a master. If the command was invoked on a topology with several masters, the user picks one. */
 export const addReplicaCommand: Command = async (from, args) => {
@@ -28,12 +28,7 @@ export const addReplicaCommand: Command = async (from, args) => {
   const now = await context.monitor.query(topology.id);
   const clicked = now.nodes.find((n) => n.id === args[0] && observedRole(n) === 'master');
   const master = clicked ?? (await chooseMaster(now));
-  await carryOutAddition(
-    context,
-    now,
-    { kind: 'replica', of: master.id },
-    { question: t('Add a replica to {0}?', master.name) },
-  );
+  await add(context, now, { kind: 'replica', of: master.id });
 };
 
 async function chooseMaster(topology: TopologySnapshot): Promise<NodeSnapshot> {
@@ -62,12 +57,7 @@ export const addSentinelCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, which, 'watchable');
   const now = await context.monitor.query(topology.id);
   const quorum = await askQuorum(now);
-  await carryOutAddition(
-    context,
-    now,
-    { kind: 'sentinels', count: 1, quorum },
-    { question: t('Add a sentinel to {0}?', now.name) },
-  );
+  await add(context, now, { kind: 'sentinels', count: 1, quorum });
 };
 
 async function askQuorum(topology: TopologySnapshot): Promise<number> {
@@ -106,13 +96,7 @@ export const addSentinelsCommand: Command = async (from, args) => {
     title: t('Convert {0} to Sentinel', topology.name),
     placeHolder: t('How many sentinels do you want to add?'),
   });
-  const { count } = picked;
-  await carryOutAddition(
-    context,
-    topology,
-    { kind: 'sentinels', count, quorum: majorityOf(count) },
-    { question: t('Convert {0} to a Sentinel topology?', topology.name) },
-  );
+  await add(context, topology, { kind: 'sentinels', count: picked.count });
 };
 
 /** Adds a master with replicas to a cluster and, if the user wants, moves its share of the slots to it. */
@@ -122,12 +106,7 @@ export const addShardCommand: Command = async (from, args) => {
   const replicas = await askReplicas(topology);
   const rebalance = await askRebalance();
   const remarks = rebalance ? [text('Then slots are moved to it until all masters have their share.')] : [];
-  await carryOutAddition(
-    context,
-    topology,
-    { kind: 'shard', replicas },
-    { question: t('Add a shard to {0}?', topology.name), remarks },
-  );
+  await add(context, topology, { kind: 'shard', replicas }, remarks);
   if (rebalance) await rebalanceOnto(context, topology);
 };
 
@@ -197,27 +176,17 @@ export const removeNodeCommand: Command = async (from, args) => {
   const { context, chosen } = await pickNodes(from, args, which, (one) => canRemoveNodes(one.topology));
   const [{ node, topology }] = chosen;
   const now = await context.monitor.query(topology.id);
-  const removal = planRemoval(now, node.id);
-  if (removal.kind === 'cannot')
-    throw new Failure(text('{0} cannot be removed: {1}', node.name, removal.why));
-  const plan = await chooseWay(removal.plans, node.name);
-  await confirmPlan(t('Remove {0}?', namesOf(plan)), plan.remarks, plan.steps, t('Remove'));
-  await carryOut(context, now, plan);
+  const ways = proposeNodeRemovals(context, now, node.name, undefined);
+  const { way } = await pickUnlessSingle(
+    ways.map((way) => ({ label: label(way.plan), detail: localize(meaning(way.plan)), way })),
+    {
+      title: t('Remove {0}', node.name),
+      placeHolder: t('This node is a master. What do you want to do with its slots?'),
+    },
+  );
+  const { summary } = await confirmAndRun(context, way, t('Remove'), t('Removing {0}', node.name));
+  inform(context.log, localize(summary));
 };
-
-const namesOf = (plan: RemovalPlan) => plan.leavers.map((l) => l.name).join(', ');
-
-async function chooseWay(plans: readonly RemovalPlan[], name: string): Promise<RemovalPlan> {
-  const [first, ...more] = plans;
-  if (!first) throw new Failure(text('Node {0} no longer exists.', name));
-  if (more.length === 0) return first;
-  const items = plans.map((plan) => ({ label: label(plan), detail: localize(meaning(plan)), plan }));
-  const picked = await quickPick(items, {
-    title: t('Remove {0}', name),
-    placeHolder: t('This node is a master. What do you want to do with its slots?'),
-  });
-  return picked.plan;
-}
 
 function label(plan: RemovalPlan): string {
   switch (plan.way) {
@@ -238,21 +207,6 @@ function meaning(plan: RemovalPlan): Text {
   return text('{0} slots move to {1} masters, and the shard is removed', slots, plan.moves.length);
 }
 
-async function carryOut(
-  context: CommandContext,
-  topology: TopologySnapshot,
-  plan: RemovalPlan,
-): Promise<void> {
-  const title = t('Removing {0}', namesOf(plan));
-  const removed = await askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(context.log, title, true, (operation) =>
-      removeNode(context, topology, plan, { ...operation, acceptLoss }),
-    ),
-  );
-  // Not awaited: the user may leave the notification open.
-  void window.showInformationMessage(localize(removed));
-}
-
 /** Removes the nodes of an interrupted addition, and makes the topology's members forget them if necessary. */
 async function removeUnfinished(
   context: CommandContext,
@@ -261,38 +215,22 @@ async function removeUnfinished(
 ): Promise<void> {
   const partners = (topology.joining ?? []).filter((n) => n.addition === node.addition);
   const names = partners.map((n) => n.name).join(', ');
-  const remove = t('Remove');
-  const detail = t('It was never fully added to {0}. Its containers and volumes are removed.', topology.name);
-  const answer = await window.showWarningMessage(t('Remove {0}?', names), { modal: true, detail }, remove);
-  if (answer !== remove) throw new Cancelled();
+  const why = text('It was never fully added to {0}. Its containers and volumes are removed.', topology.name);
+  await confirm({ title: text('Remove {0}?', names), remarks: [why], lines: [] }, t('Remove'));
   await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
     removeAddition(context, topology, node.addition, operation),
   );
 }
 
-/** The confirmation before nodes are added. */
-interface Asking {
-  readonly question: string;
-  /** Further consequences that the user should know before agreeing. */
-  readonly remarks?: readonly Text[];
-}
-
-/**
- * Shows the plan of an addition and carries it out with a progress notification. If canceled, nothing is left behind.
- */
-async function carryOutAddition(
+/** @param more consequences of what the command does next */
+async function add(
   context: CommandContext,
   topology: TopologySnapshot,
-  request: AdditionRequest,
-  { question, remarks = [] }: Asking,
-): Promise<AdditionPlan> {
-  const plan = await planAddition(context, topology, request);
-  await confirmPlan(question, [...plan.remarks, ...remarks], plan.steps, t('Add'));
-  const title = t('Adding {0}', plan.places.map((p) => p.name).join(', '));
-  const added = await withNotificationProgress(context.log, title, true, (operation) =>
-    addNodes(context, topology, plan, operation),
-  );
-  // Not awaited: the user may leave the notification open.
-  void window.showInformationMessage(localize(added));
-  return plan;
+  wanted: NamedAddition,
+  more: readonly Text[] = [],
+): Promise<void> {
+  const planned = await proposeAddition(context, topology, wanted);
+  const proposal = { ...planned, remarks: [...planned.remarks, ...more] };
+  const { summary } = await confirmAndRun(context, proposal, t('Add'), t('Changing {0}', topology.name));
+  inform(context.log, localize(summary));
 }

@@ -1,18 +1,17 @@
-import { window } from 'vscode';
-import { createTopology, finishTopology, removalSummary, removeTopology } from '../../app/create';
-import { actOnNodes } from '../../app/node-actions';
+import { createTopology, finishTopology } from '../../app/create';
+import { proposeRemoval } from '../../app/proposals/topology';
 import { listBackups } from '../../docker/volumes';
 import { capabilities, startableNodes } from '../../domain/capabilities';
-import { Cancelled, errorMessage, Failure } from '../../domain/failure';
-import { text } from '../../domain/text';
+import { errorMessage, Failure } from '../../domain/failure';
+import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { Command, CommandContext } from '../command-context';
-import { localize, t } from '../localize';
+import { t } from '../localize';
 import type { Draft } from '../wizard/draft';
 import type { Correction } from '../wizard/wizard';
-import { confirmStop } from './confirm';
+import { confirm } from './confirm';
 import { inform, offerCommand, offerPassword } from './inform';
-import { showRemarks } from './nodes';
+import { actOn } from './nodes';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress, withViewProgress } from './progress';
 import { FailedAfterAnswers } from './run-command';
@@ -74,27 +73,16 @@ export const finishTopologyCommand: Command = async (from, args) => {
 export const removeTopologyCommand: Command = async (from, args) => {
   const which = text('Select a topology to remove');
   const { context, topology } = await pickTopology(from, args, which, 'removable');
-  const { monitor, log } = context;
-  const remove = t('Remove');
-  const answer = await window.showWarningMessage(
-    t('Remove {0}?', topology.name),
-    {
-      modal: true,
-      detail: [...(await whatStays(monitor, topology.id)), ...removalSummary(topology).map(localize)].join(
-        '\n',
-      ),
-    },
-    remove,
-  );
-  if (answer !== remove) throw new Cancelled();
-  await withViewProgress(log, (operation) => removeTopology(context, topology, operation));
+  const proposal = proposeRemoval(context, topology);
+  await confirm({ ...proposal, remarks: await whatStays(context.monitor, topology.id) }, t('Remove'));
+  await withViewProgress(context.log, proposal.run);
 };
 
 /** A topology's backups belong to the engine and must be deleted separately. */
-async function whatStays(monitor: EngineMonitor, topologyId: string): Promise<string[]> {
+async function whatStays(monitor: EngineMonitor, topologyId: string): Promise<Text[]> {
   const { saved: backups } = await listBackups(await monitor.connect());
   const names = backups.filter(({ topology }) => topology.id === topologyId).map(({ name }) => name);
-  return names.length === 0 ? [] : [t('Its backups are kept: {0}', names.join(', ')), ''];
+  return names.length === 0 ? [] : [text('Its backups are kept: {0}', names.join(', '))];
 }
 
 /** Lists and queries everything on all engines again. Reconnects to those that were lost. */
@@ -115,20 +103,16 @@ export const startAll: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, which, 'startableAll');
   const nodes = startableNodes(topology);
   const chosen = nodes.map((node) => ({ node, topology }));
-  showRemarks(
-    await withViewProgress(context.log, (operation) => actOnNodes(context, 'start', chosen, operation)),
-  );
+  await actOn(context, 'start', chosen);
 };
 
 /** Stops all running nodes of a topology. */
 export const stopAll: Command = async (from, args) => {
   const which = text('Select a topology to stop');
   const { context, topology } = await pickTopology(from, args, which, 'stoppableAll');
-  const { monitor, log } = context;
   const nodes = topology.nodes.filter((node) => capabilities(node).includes('stoppable'));
   const chosen = nodes.map((node) => ({ node, topology }));
-  await confirmStop(monitor, chosen);
-  await withViewProgress(log, (operation) => actOnNodes(context, 'stop', chosen, operation));
+  await actOn(context, 'stop', chosen);
 };
 
 export const openDashboard: Command = async (from, args) => {

@@ -1,16 +1,16 @@
 import { win32 } from 'node:path';
 import { commands, Uri, window, workspace } from 'vscode';
-import { bringUp, creationSummary, removalSummary, removeTopology, waitReady } from '../../app/create';
+import { waitReady } from '../../app/create';
 import { fileMark } from '../../app/file-mark';
-import { actOnNodes, lossByStopping } from '../../app/node-actions';
 import { readDifferences } from '../../app/proposals/apply';
+import { proposeActionOn } from '../../app/proposals/nodes';
+import { proposeCreation, proposeRemoval, proposeUp } from '../../app/proposals/topology';
 import { CREATION_FIELDS, differsFromFile, fileRequest } from '../../app/requested-changes';
 import { type Seed, seedOf } from '../../app/seed';
 import { queryTopology } from '../../app/topologies';
 import type { Difference } from '../../domain/apply/apply-plan';
 import { specToRepeat } from '../../domain/current-spec';
 import { Cancelled, errorMessage, Failure } from '../../domain/failure';
-import type { Log } from '../../domain/log';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
@@ -26,10 +26,9 @@ import { localize, t } from '../localize';
 import { SPEC_SCHEME } from '../topology-files';
 import { reviewAndApply } from './apply';
 import { firstFolder, placeOf } from './chosen-files';
-import { confirmStop } from './confirm';
+import { confirm, runWithProgress } from './confirm';
 import { inform, newPasswordNote, offerCommand, offerPassword } from './inform';
 import { pickTopology } from './pick';
-import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
@@ -108,20 +107,17 @@ const agreementKey = (mark: string): string => `topologyFile.${mark}`;
  * @throws Cancelled
  */
 async function confirmCreation(
-  { workspaceState, monitor }: CommandContext,
+  context: CommandContext,
   { spec, mark, seed, uri }: TopologyFile,
 ): Promise<void> {
+  const { workspaceState } = context;
   if (seed && uri.scheme !== 'file')
     throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
       next: text('Remove its “seed”, or copy it and the data to that machine.'),
     });
   if (workspaceState.get(agreementKey(mark)) === whatRuns(spec, seed)) return;
-  const create = t('Create');
-  const { remarks, lines } = creationSummary(spec, monitor.containerSettings().publishOn, seed);
-  const detail = [...remarks, text(''), ...lines].map(localize).join('\n');
-  const question = t('Create {0} from its topology file?', spec.name);
-  if ((await window.showWarningMessage(question, { modal: true, detail }, create)) !== create)
-    throw new Cancelled();
+  const title = text('Create {0} from its topology file?', spec.name);
+  await confirm({ ...proposeCreation(context, spec, undefined, seed), title }, t('Create'));
   await workspaceState.update(agreementKey(mark), whatRuns(spec, seed));
 }
 
@@ -130,15 +126,23 @@ const contextOf = (context: CommandContext, on: EngineMonitor): CommandContext =
   context.at(context.sessions.all.find(({ monitor }) => monitor === on)?.id);
 
 /**
- * The context for the engine that has the file's topology, or on which it is to be created, once the user has agreed to
- * that.
+ * Creates a file's topology once the user has agreed, finishes its creation, or starts it.
+ * @param task shows the progress instead of a notification
+ * @returns the topology's id
  * @throws Failure, Cancelled
  */
-async function contextForFile(context: CommandContext, file: TopologyFile): Promise<CommandContext> {
-  const { topology, on } = await findForFile(context.sessions, file.spec.name, file.mark);
-  const here = contextOf(context, on);
-  if (!topology) await confirmCreation(here, file);
-  return here;
+async function bringUp(from: CommandContext, file: TopologyFile, task?: OperationContext): Promise<string> {
+  const { spec, mark } = file;
+  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
+  const context = contextOf(from, on);
+  if (!topology) await confirmCreation(context, file);
+  const { run } = await proposeUp(context, file, (note) => inform(context.log, localize(note)));
+  const id = await (task ? run(task) : runWithProgress(context, t('Bringing up {0}', spec.name), run));
+  const ready = t('{0} is ready.', spec.name);
+  if (topology || spec.auth === 'none') window.setStatusBarMessage(ready, 5000);
+  else inform(context.log, `${ready} ${newPasswordNote()}`, offerPassword(id));
+  if (topology) await tellDifferences(context, id, file, task);
+  return id;
 }
 
 /** A task's definition in tasks.json. */
@@ -166,10 +170,7 @@ export async function performTask(
   const file = await readFile(fileOfTask(path, folder));
   const { spec, mark } = file;
   if (action === 'up') {
-    const here = await contextForFile(context, file);
-    const { id, made } = await bringUp(here, spec, operation, mark, undefined, file.seed);
-    if (made && spec.auth !== 'none') tellNewPassword(here.log, spec, id);
-    if (!made) await tellDifferences(here, id, file, operation);
+    await bringUp(context, file, operation);
     return;
   }
   const { topology, on } = await findForFile(context.sessions, spec.name, mark);
@@ -205,40 +206,23 @@ async function takeDown(
   operation: OperationContext,
 ): Promise<void> {
   const { name, nodes, file } = topology;
-  const isFromFile = file === mark;
-  if (!isFromFile) {
-    const yes = keepData ? t('Stop') : t('Remove');
-    const question = keepData
-      ? t('There is no record that {0} was created from this file. Stop it anyway?', name)
-      : t('There is no record that {0} was created from this file. Remove it anyway?', name);
-    const costs = keepData ? await lossByStopping(context.monitor, nodes) : removalSummary(topology);
-    const detail = costs.map(localize).join('\n');
-    if ((await window.showWarningMessage(question, { modal: true, detail }, yes)) !== yes)
-      throw new Cancelled();
-  }
-  if (!keepData) return removeTopology(context, topology, operation);
   const chosen = nodes.map((node) => ({ node, topology }));
-  if (isFromFile) await confirmStop(context.monitor, chosen);
-  await actOnNodes(context, 'stop', chosen, operation);
+  const proposal = keepData
+    ? await proposeActionOn(context, 'stop', chosen)
+    : proposeRemoval(context, topology);
+  if (file !== mark) {
+    const title = keepData
+      ? text('There is no record that {0} was created from this file. Stop it anyway?', name)
+      : text('There is no record that {0} was created from this file. Remove it anyway?', name);
+    await confirm({ ...proposal, title }, keepData ? t('Stop') : t('Remove'));
+  } else if (keepData && proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
+  await proposal.run(operation);
 }
 
 /** Creates the topology of a file, or starts it if it exists, and waits until it is ready. */
 export const upFromFile: Command = async (context, args) => {
   demandTrust();
-  const file = await fileAt(args);
-  const { spec, mark } = file;
-  const here = await contextForFile(context, file);
-  const { log, reveal } = here;
-  const { id, made } = await withNotificationProgress(
-    log,
-    t('Bringing up {0}', spec.name),
-    true,
-    (operation) => bringUp(here, spec, operation, mark, undefined, file.seed),
-  );
-  await reveal(id);
-  if (made && spec.auth !== 'none') tellNewPassword(log, spec, id);
-  else window.setStatusBarMessage(t('{0} is ready.', spec.name), 5000);
-  if (!made) await tellDifferences(here, id, file);
+  await context.reveal(await bringUp(context, await fileAt(args)));
 };
 
 /** Starting a topology never changes it, but must not let an edit of its file go unnoticed. */
@@ -277,10 +261,6 @@ export const applyFile: Command = async (from, args) => {
   const { context, topology } = await topologyOf(from, file);
   await reviewAndApply(context, topology.id, fileRequest(file.fields), file.mark);
 };
-
-function tellNewPassword(log: Log, { name }: Spec, id: string): void {
-  inform(log, `${t('{0} is ready.', name)} ${newPasswordNote()}`, offerPassword(id));
-}
 
 /** Saves a topology's current state as a file that recreates it. */
 export const saveAsFile: Command = async (from, args) => {

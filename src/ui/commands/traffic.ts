@@ -7,7 +7,7 @@ import { text } from '../../domain/text';
 import { DEFAULT_TRAFFIC, type Traffic } from '../../domain/traffic/sample-traffic';
 import type { Command, CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
-import { confirmPlan } from './confirm';
+import { confirm, runWithProgress } from './confirm';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
@@ -68,10 +68,9 @@ async function chooseRate(): Promise<number> {
 }
 
 async function start(context: CommandContext, topology: TopologySnapshot, traffic: Traffic): Promise<void> {
-  const { title, remarks, lines, run } = proposeTraffic(context, topology, traffic);
-  if (topology.origin === 'discovered')
-    await confirmPlan(localize(title), [...remarks, ...lines], [], t('Start'));
-  const { ended } = await withNotificationProgress(context.log, topology.name, true, run);
+  const proposal = proposeTraffic(context, topology, traffic);
+  if (topology.origin === 'discovered') await confirm(proposal, t('Start'));
+  const { ended } = await runWithProgress(context, topology.name, proposal.run);
   const warn = (message: string): void => {
     context.log.warn(`sample traffic on ${topology.name}: ${message}`);
     void window.showWarningMessage(t('{0}: {1}', topology.name, message));

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
 import { fileMark } from '../../../src/app/file-mark';
 import { TopologyLocks } from '../../../src/app/topology-locks';
@@ -12,6 +12,9 @@ import { registerTasks } from '../../../src/ui/tasks';
 import { TopologyCodeLenses } from '../../../src/ui/topology-files';
 import { master, observed, topology } from '../domain/observed';
 import { answers, asked, filesElsewhere, taskProviders, workspace } from '../fake-vscode';
+
+// It inspects containers, which these engines do not have.
+vi.mock('../../../src/app/node-consequences', () => ({ consequencesOf: async () => ({ warnings: [] }) }));
 
 const folder = Uri.file('/work').with({ scheme: 'vscode-vfs', authority: 'github' });
 const file = Uri.joinPath(folder, 'orders.redis-topology.json');

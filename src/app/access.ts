@@ -10,7 +10,7 @@ import {
   NAT_MAP_VARIABLE,
   natMapOf,
 } from '../domain/connection-code/connection-info';
-import { errorMessage, Failure } from '../domain/failure';
+import { errorMessage, existing, Failure } from '../domain/failure';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { observedRole } from '../domain/topology';
@@ -74,9 +74,8 @@ export async function demandWayIn(
   // All ports are published alike, so one that leads to its server is enough.
   const published = nodes.filter(({ container }) => container?.publishedPort !== undefined);
   const node = published.find(observedRole) ?? published[0];
-  const place = node && publishedAt(engine, node.container);
-  const target = node && monitor.targetTo(node.id);
-  if (!place || !target) throw new Failure(text('This topology no longer exists.'));
+  const place = existing(node && publishedAt(engine, node.container));
+  const target = existing(node && monitor.targetTo(node.id));
   const { address: _, ...others } = target;
   for (const end = performance.now() + PROOF_MS; ; await sleep(100)) {
     const connection = new NodeConnection({ ...others, published: place, proofs: new RouteProofs() });

@@ -1,5 +1,5 @@
 import { type Backup, totalBytes, totalKeys } from '../domain/backup';
-import { Failure } from '../domain/failure';
+import { existing } from '../domain/failure';
 import { formatBytes, formatCount } from '../domain/format';
 import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
@@ -68,8 +68,7 @@ export async function restoreAnew(
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
   const { id, restored } = await makeAnew(monitor, backup, name, operation, (made) => {
-    const topology = monitor.store.get(made);
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = existing(monitor.store.get(made));
     return restoreInto(app, backup, topology, operation);
   });
   return { id, what: tell(app, id, backup, restored) };

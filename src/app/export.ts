@@ -7,7 +7,7 @@ import {
   publishedPort,
 } from '../domain/export/blueprint';
 import { composeFiles } from '../domain/export/compose';
-import { Failure } from '../domain/failure';
+import { existing, Failure } from '../domain/failure';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { containerOf } from '../domain/topology';
@@ -50,9 +50,8 @@ export async function blueprintNow(
   form: ExportForm = 'compose',
 ): Promise<Blueprint> {
   const engine = await monitor.connect();
-  const topology = await monitor.askAll(topologyId);
-  const [first] = topology?.nodes ?? [];
-  if (!topology || !first) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(await monitor.askAll(topologyId));
+  const first = existing(topology.nodes[0]);
   const silent = topology.nodes.find((n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel');
   if (silent) {
     throw new Failure(text('{0} cannot be exported: {1} is not responding', topology.name, silent.name), {

@@ -26,14 +26,6 @@ export function goalOf(topology: TopologySnapshot, request: ApplyRequest): Goal 
   return { current, wanted, concerns };
 }
 
-/**
- * How a topology differs from what is wanted, as far as its snapshot tells. Also works while it is stopped. Only a plan
- * asks the servers for all their settings.
- * @throws Failure if the request is invalid
- */
-export const specDifferences = (topology: TopologySnapshot, request: ApplyRequest): Difference[] =>
-  differencesFrom(topology, goalOf(topology, request));
-
 /** The ports that a file names, and the topology does not have. They never keep its other fields from being applied. */
 export function portDifferences({ spec }: TopologySnapshot, { fields }: ApplyRequest): Difference[] {
   const present = new Map<string, unknown>(Object.entries(spec ?? {}));

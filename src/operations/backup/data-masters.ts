@@ -1,5 +1,5 @@
 import type { Engine } from '../../docker/engine';
-import { Failure } from '../../domain/failure';
+import { existing, Failure } from '../../domain/failure';
 import { describeMissing } from '../../domain/findings/missing-parts';
 import { openSlots, slotOwners } from '../../domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -62,8 +62,7 @@ export async function dataMasters(monitor: EngineMonitor, topologyId: string): P
 async function answering(monitor: EngineMonitor, topologyId: string): Promise<TopologySnapshot> {
   await monitor.relist();
   for (let attempt = 1; ; attempt++) {
-    const topology = await monitor.askAll(topologyId);
-    if (!topology) throw new Failure(text('This topology no longer exists.'));
+    const topology = existing(await monitor.askAll(topologyId));
     const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
     if (allAnswer || attempt === ATTEMPTS) return topology;
   }

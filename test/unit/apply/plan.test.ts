@@ -3,7 +3,7 @@ import { parseRecord } from '../../../src/docker/applied-records';
 import { recordedSpec } from '../../../src/domain/apply/applied-record';
 import { type ApplyPlan, allSteps, CannotChangeInPlace } from '../../../src/domain/apply/apply-plan';
 import { planLines } from '../../../src/domain/apply/describe-plan';
-import { specDifferences } from '../../../src/domain/apply/differences';
+import { differencesFrom, goalOf } from '../../../src/domain/apply/differences';
 import { planApply, reachableGoal } from '../../../src/domain/apply/plan-apply';
 import { wantedSpec } from '../../../src/domain/apply/wanted-spec';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
@@ -48,6 +48,9 @@ function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snaps
 }
 
 const kinds = (planned: ApplyPlan): string[] => allSteps(planned).map(({ kind }) => kind);
+
+const specDifferences = (...[topology, request]: Parameters<typeof goalOf>) =>
+  differencesFrom(topology, goalOf(topology, request));
 
 test('an omitted image, other ports and reformatted lines are no difference, also while it is stopped', () => {
   const fields = {

@@ -73,9 +73,9 @@ export async function demandWayIn(
   if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
   // All ports are published alike, so one that leads to its server is enough.
   const published = nodes.filter(({ container }) => container?.publishedPort !== undefined);
-  const node = published.find(observedRole) ?? published[0];
-  const place = existing(node && publishedAt(engine, node.container));
-  const target = existing(node && monitor.targetTo(node.id));
+  const node = existing(published.find(observedRole) ?? published[0]);
+  const place = existing(publishedAt(engine, node.container));
+  const target = existing(monitor.targetTo(node.id));
   const { address: _, ...others } = target;
   for (const end = performance.now() + PROOF_MS; ; await sleep(100)) {
     const connection = new NodeConnection({ ...others, published: place, proofs: new RouteProofs() });

@@ -65,7 +65,7 @@ export function nodeCapabilities(
   // On a master, failover hands over its role; on a replica, it makes that replica take over.
   const present = node.container !== undefined;
   const switchable = role !== 'sentinel' && topology.state === 'complete' && present;
-  const drainable = role === 'master' && topology.state === 'complete' && ownSlots(node).length > 0;
+  const drainable = role === 'master' && switchable && ownSlots(node).length > 0;
   return [
     // Nothing can be done to a node that has no container here.
     ...(present ? ['node'] : []),
@@ -122,6 +122,10 @@ export type TopologyCapability =
   | 'secret'
   /** It has TLS, so there is a certificate authority for clients to trust. */
   | 'certified'
+  /** What programs send to it can be checked for Cluster. */
+  | 'recordable'
+  /** Its servers are watched by address. */
+  | 'addressed'
   | 'startableAll'
   | 'stoppableAll'
   | GrowthCapability
@@ -131,12 +135,15 @@ export type TopologyCapability =
 /** What can be done to a topology now. While it is being created, only the creation's own Cancel button can stop it. */
 export function topologyCapabilities(topology: TopologySnapshot): readonly TopologyCapability[] {
   if (topology.state === 'creating') return ['showable'];
+  if (topology.origin === 'address') return ['showable', 'addressed'];
   const able = new Set(topology.nodes.flatMap(capabilities));
   const found: TopologyCapability[] = ['showable'];
   // Removing a discovered topology is up to whoever created it.
   if (topology.origin === 'created') found.push('removable');
   if (topology.state === 'incomplete') found.push('finishable');
   if (topology.state === 'complete' && able.has('reachable')) found.push('verifiable', 'switchable');
+  if (topology.origin === 'created' && topology.shape !== 'cluster' && found.includes('verifiable'))
+    found.push('recordable');
   if (topology.spec && topology.spec.auth !== 'none') found.push('secret');
   if (usesTls(topology) && topology.nodes.length > 0) found.push('certified');
   if (topology.state === 'complete' && topology.shape === 'cluster' && able.has('reachable')) {

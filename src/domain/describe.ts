@@ -2,7 +2,8 @@ import { nodeSpecs } from './create/plan-topology';
 import { describeProgress } from './exercise/progress';
 import type { Finding } from './findings/rule';
 import { formatBytes } from './format';
-import { containerHealth, nodeHealth } from './node-health';
+import { type Hearsay, hearsayOf } from './hearsay';
+import { containerHealth, nodeHealth, whyNotAsked } from './node-health';
 import { outageOf } from './outage';
 import { clientRefusal } from './refusals';
 import { type Sizes, sizesOf } from './scaling/sizes';
@@ -16,6 +17,8 @@ import { seriousIn } from './topology-health';
 export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot): Text {
   const health = nodeHealth(node, snapshot);
   const role = observedRole(node);
+  const said = hearsayOf(node, snapshot);
+  if (said?.isUp) return text('{0} · {1}', describeHearsay(said), health.sentence);
   if (role === undefined || containerHealth(node)) return health.sentence;
   if (role === 'sentinel')
     return health.level === 'ok' ? text('sentinel') : text('sentinel · {0}', health.sentence);
@@ -27,6 +30,11 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot): Te
   return lag === undefined
     ? text('replica of {0}', of)
     : text('replica of {0} · lag {1}', of, formatBytes(lag));
+}
+
+function describeHearsay({ role, slots = [] }: Hearsay): Text {
+  if (role !== 'master') return role === 'replica' ? text('replica') : text('sentinel');
+  return slots.length > 0 ? text('master · slots {0}', formatSlots(slots)) : text('master');
 }
 
 function describeMaster(node: NodeSnapshot, trouble: Text | undefined): Text {
@@ -61,12 +69,11 @@ export function unusualState(node: NodeSnapshot): Text | undefined {
       return text('dead');
     case undefined:
     case 'running':
-      return clientRefusal(node) ? text('rejects clients') : unusualAnswer(answer);
+      return clientRefusal(node) ? text('rejects clients') : (whyNotAsked(node) ?? unusualAnswer(answer));
   }
 }
 
 function unusualAnswer(answer: Answer): Text | undefined {
-  if (answer.kind === 'notAsked') return text('no container');
   if (answer.kind === 'unreachable') {
     if (answer.reason === 'loading') return text('loading data');
     if (answer.reason === 'cutOff') return text('cut off');

@@ -47,7 +47,9 @@ export interface NodeEvidence {
   readonly searchVersion?: number | undefined;
   /** The ports of masters that this module dials at 127.0.0.1, where nothing listens on them. */
   readonly searchMisses?: readonly number[] | undefined;
-  readonly writesPaused?: boolean | undefined;
+  /** Set for masters. `unknown`: it refused the command that shows it. */
+  readonly writesPaused?: boolean | 'unknown' | undefined;
+  readonly isLogUnreadable?: true;
   /** The end of its log. Read only if something is wrong with it. */
   readonly log?: readonly LogEntry[] | undefined;
   /** What the log or the engine says about why its server exited or did not start. */
@@ -309,9 +311,9 @@ export function loginFault(
 export function entranceWords({ unnamed, users }: ServerAccess): string {
   if (!users) return unnamed === 'open' ? 'requirepass is not set' : 'requirepass is set';
   const standard = {
-    open: 'user default on nopass',
-    password: 'user default on #… (requirepass)',
-    closed: 'user default off',
+    open: 'the default user needs no password',
+    password: 'the default user has a password, as with requirepass',
+    closed: 'the default user is off',
   };
   const named = users.filter((user) => user !== 'default');
   return [standard[unnamed], ...(named.length > 0 ? [`may log in: ${named.join(', ')}`] : [])].join('; ');

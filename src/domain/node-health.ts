@@ -1,5 +1,6 @@
 import { isBeingWired, knows } from './exercise/progress';
 import { formatBytes, formatDuration } from './format';
+import { hearsayOf } from './hearsay';
 import { clientRefusal, writeRefusal } from './refusals';
 import { lastingLag } from './replica-lag';
 import type {
@@ -7,6 +8,7 @@ import type {
   Health,
   Level,
   NodeSnapshot,
+  NotAskedReason,
   SentinelView,
   ServerFacts,
   TopologySnapshot,
@@ -67,7 +69,7 @@ function failureText({ what, why, next }: NonNullable<Unreachable['failure']>): 
 
 /** Whether some servers have been found but have not answered yet, so that little can be said about the topology. */
 export const isBeingChecked = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.some((n) => n.answer.kind === 'pending' && n.container?.state === 'running');
+  nodes.some((n) => n.answer.kind === 'pending' && !containerHealth(n));
 
 /** Health of one node, judged by its last answer. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
@@ -79,7 +81,7 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
     case 'notRunning':
       return health('pending', text('not checked yet'));
     case 'notAsked':
-      return health('error', text('no container on this engine has its address'));
+      return hearsayHealth(node, NOT_ASKED[answer.reason], snapshot);
     case 'unreachable':
       return clientRefusal(node)
         ? health('error', text('rejects clients: {0}', answer.cause))
@@ -104,6 +106,31 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
     }
   }
 }
+
+const NOT_ASKED: Readonly<Record<NotAskedReason, Text>> = {
+  elsewhere: text('not on this engine'),
+  outOfReach: text('not reachable from here'),
+  noConsent: text('the password was not sent there'),
+  noLogin: text('needs another login'),
+  untrusted: text('a certificate was rejected'),
+};
+
+/** Undefined for a node that was asked. */
+export const whyNotAsked = ({ answer }: NodeSnapshot): Text | undefined =>
+  answer.kind === 'notAsked' ? NOT_ASKED[answer.reason] : undefined;
+
+/** A node that was not asked is never well, and unwell only if the others say so. */
+function hearsayHealth(node: NodeSnapshot, why: Text, snapshot: TopologySnapshot): Health {
+  const said = hearsayOf(node, snapshot);
+  if (said?.isUp === false) return health('error', text('the other nodes do not reach it ({0})', why));
+  return said?.isLinked === false
+    ? health('warning', text('disconnected from its master'))
+    : health('pending', why);
+}
+
+/** Whether all that can be said about a node is that it was not asked. That is no problem. */
+export const isMerelyUnasked = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
+  node.answer.kind === 'notAsked' && nodeHealth(node, snapshot).level === 'pending';
 
 /** How far a learner has got with a cluster node. */
 function clusterSetup(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
@@ -139,9 +166,7 @@ export function isBeingDemoted(node: NodeSnapshot, snapshot: TopologySnapshot): 
 
 /** Whether a node was found not to respond, unlike one that has not been asked yet. */
 export const isSilent = (node: NodeSnapshot | undefined): boolean =>
-  node?.answer.kind === 'unreachable' ||
-  node?.answer.kind === 'notRunning' ||
-  node?.answer.kind === 'notAsked';
+  node?.answer.kind === 'unreachable' || node?.answer.kind === 'notRunning';
 
 /** The nodes with problems, the first three as "name: problem", and how serious that is for the topology. */
 export function troubles(
@@ -149,6 +174,7 @@ export function troubles(
   snapshot: TopologySnapshot,
 ): { level: Level; texts: Text[] } {
   const bad = nodes
+    .filter((n) => !isMerelyUnasked(n, snapshot))
     .map((n) => ({ n, h: nodeHealth(n, snapshot) }))
     .filter(({ h }) => h.level !== 'ok')
     .sort((a, b) => rank(b.h.level) - rank(a.h.level));
@@ -229,12 +255,12 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
     };
   }
   if (view.failoverState) return { level: 'warning', sentence: failoverStateWords(view.failoverState) };
-  if (!view.quorumVerdict.startsWith('OK'))
+  if (!answer.refused && !view.quorumVerdict.startsWith('OK'))
     return { level: 'error', sentence: text('{0}', view.quorumVerdict) };
   if (view.flags.includes('o_down'))
     return { level: 'warning', sentence: text('master is down, others agree') };
   if (view.flags.includes('s_down')) return { level: 'warning', sentence: text('considers the master down') };
-  return { level: 'ok', sentence: text('quorum reachable') };
+  return { level: 'ok', sentence: answer.refused ? text('responding') : text('quorum reachable') };
 }
 
 /** What a sentinel is doing in each state of its failover (sentinel.c, sentinelFailoverStateStr). */

@@ -1,6 +1,7 @@
 import { isBeingWired } from './exercise/progress';
 import { type FailoverCourse, failoverCourses } from './failover/failover-progress';
 import { formatDuration } from './format';
+import { isUnchecked } from './hearsay';
 import { isBeingChecked, nodeHealth, sentinelViews } from './node-health';
 import { clientRefusal, turnsUsAway } from './refusals';
 import { lostSlots } from './slots/slot-owners';
@@ -58,11 +59,11 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
     lost,
     heir,
     isFailingOver: course !== undefined,
-    down: data.filter((n) => !isResponding(n)),
+    down: data.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot)),
     since: silentSince(lost),
     cause: causeOf(lost),
     clientsSee: text('Writes fail; replicas can still be read'),
-    whatToDo: canFailOver ? underSentinels(snapshot, course) : promoteOrStart(lost),
+    whatToDo: canFailOver ? underSentinels(snapshot, course) : promoteOrStart(lost, snapshot),
     slots: [],
   };
 }
@@ -79,7 +80,9 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
   const heirs = headless.flatMap(({ replicas }) => replicas.filter(canTakeOver));
   const courses = canElect && heirs.length > 0 ? failoverCourses(snapshot) : [];
   const course = courses.find(({ of }) => of === lost?.name);
-  const down = headless.flatMap(({ replicas }) => replicas.filter((n) => !isResponding(n)));
+  const down = headless.flatMap(({ replicas }) =>
+    replicas.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot)),
+  );
   const heir = course && heirs.length === 1 ? heirs[0] : undefined;
   const isDown = snapshot.nodes.some(
     ({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail',
@@ -89,7 +92,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
       headless.length > 1
         ? text('{0} masters are down', headless.length)
         : lost
-          ? (allDown(lost, shard) ?? sentenceOf(lost, heir, course))
+          ? (allDown(lost, shard, snapshot) ?? sentenceOf(lost, heir, course))
           : text('Slots {0} are not served', formatSlots(unserved, 3)),
     lost,
     heir,
@@ -111,9 +114,10 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
 }
 
 /** Says that a master's replicas are down too; undefined if it has none, or one responds. */
-function allDown(lost: NodeSnapshot, shard: Shard | undefined): Text | undefined {
+function allDown(lost: NodeSnapshot, shard: Shard | undefined, snapshot: TopologySnapshot): Text | undefined {
   const replicas = shard?.replicas.filter((n) => n !== lost) ?? [];
-  if (replicas.length === 0 || replicas.some(isResponding)) return undefined;
+  if (replicas.length === 0 || replicas.some((n) => isResponding(n) || isUnchecked(n, snapshot)))
+    return undefined;
   return replicas.length === 1
     ? text('{0} and its replica are both down', lost.name)
     : text('{0} and all its replicas are down', lost.name);
@@ -164,7 +168,7 @@ const isResponding = ({ answer }: NodeSnapshot): boolean => answer.kind === 'dat
 
 /** The silent node that others report as their master, otherwise the one created as master. */
 function followed(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const silent = nodes.filter((n) => !isResponding(n));
+  const silent = nodes.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot));
   const named = nodes.map((n) => masterOf(n, snapshot)).find((m) => m && silent.includes(m));
   const owners = snapshot.nodes
     .flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster ?? []) : []))[0]
@@ -215,13 +219,15 @@ function causeOf(lost: NodeSnapshot | undefined): Text {
   if (container?.cutOffFrom !== undefined) return text('Cut off from its network');
   if (container?.machineIsAway) return text('Its machine {0} is not responding', container?.machine ?? '');
   if (answer.kind === 'unreachable') return text('Not responding: {0}', answer.cause);
-  return text('Its container is not running');
+  return container ? text('Its container is not running') : text('The other nodes do not reach it');
 }
 
-const promoteOrStart = (lost: NodeSnapshot | undefined): Text =>
-  lost
-    ? text('{0}, or use {1}', bringBack(lost), userAction('failover'))
-    : text('Promote a replica with {0}', userAction('failover'));
+const promoteOrStart = (lost: NodeSnapshot | undefined, { origin }: TopologySnapshot): Text =>
+  origin === 'address'
+    ? text('See the findings for how to repair it')
+    : lost
+      ? text('{0}, or use {1}', bringBack(lost), userAction('failover'))
+      : text('Promote a replica with {0}', userAction('failover'));
 
 /** What makes a lost master respond again. */
 function bringBack(node: NodeSnapshot): Text {

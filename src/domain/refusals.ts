@@ -19,5 +19,7 @@ export function writeRefusal(server: ServerFacts): 'MISCONF' | 'OOM' | undefined
 
 /** Whether a server is up and may be serving its clients, but does not let us in. */
 export const turnsUsAway = (node: NodeSnapshot | undefined): boolean =>
-  node?.answer.kind === 'unreachable' &&
-  (node.answer.reason === 'auth' || clientRefusal(node) === 'maxclients');
+  node?.answer.kind === 'notAsked'
+    ? ['noConsent', 'noLogin'].includes(node.answer.reason)
+    : node?.answer.kind === 'unreachable' &&
+      (node.answer.reason === 'auth' || clientRefusal(node) === 'maxclients');

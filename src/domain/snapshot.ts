@@ -141,6 +141,8 @@ export interface ReplicaFacts {
   readonly offset: number;
   readonly readOnly: boolean;
   readonly priority: number;
+  /** Its own replicas, if it has any. */
+  readonly replicas?: readonly ReplicaSeen[];
 }
 
 /** What a node answered in one round. */
@@ -154,6 +156,8 @@ export type Answer =
       readonly server: ServerFacts;
       readonly replication: MasterFacts | ReplicaFacts;
       readonly cluster: ClusterView | undefined;
+      /** Set if it is a cluster node, but did not tell its view. */
+      readonly refused?: 'CLUSTER';
     }
   | {
       readonly kind: 'sentinel';
@@ -164,6 +168,7 @@ export type Answer =
       readonly tilt: boolean;
       /** The masters it monitors; empty if none yet. */
       readonly views: readonly SentinelView[];
+      readonly refused?: 'SENTINEL CKQUORUM';
     }
   /** The container runs, but the node did not answer. `cause` quotes the transport or the server. */
   | {
@@ -184,9 +189,9 @@ export type Answer =
 /**
  * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a
  * port forward. `noConsent`: it requires a password, and the user has not allowed sending it there. `noLogin`: it does
- * not accept the login that we have.
+ * not accept the login that we have. `untrusted`: one side rejected the other's certificate.
  */
-export type NotAskedReason = 'elsewhere' | 'outOfReach' | 'noConsent' | 'noLogin';
+export type NotAskedReason = 'elsewhere' | 'outOfReach' | 'noConsent' | 'noLogin' | 'untrusted';
 
 /**
  * `trust`: one side of the TLS connection rejected the other's certificate. `cutOff`: its container is connected to no
@@ -307,6 +312,8 @@ export interface TopologySnapshot {
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */
   readonly unseenMachines?: readonly string[];
+  /** Watched by address: no sentinel is known, but the servers did not let us rule them out. */
+  readonly maybeSentinels?: boolean;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
   readonly joining?: readonly JoiningNode[];
   /** Changes whenever anything in the snapshot does. */

@@ -5,6 +5,7 @@ import {
   containerHealth,
   isBeingChecked,
   isBeingDemoted,
+  isMerelyUnasked,
   isSilent,
   nodeHealth,
   troubles,
@@ -21,6 +22,7 @@ import {
   masterOf,
   observedRole,
   ownSlots,
+  rootMaster,
   slotsElsewhere,
   type TopologyStructure,
   topologyStructure,
@@ -42,22 +44,24 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
     const names = masters.map((m) => m.name).join(', ');
     return health('error', text('{0} nodes claim to be master: {1}', masters.length, names));
   }
-  const replicas = data.filter(
-    (n) => masterOf(n, snapshot) === master && nodeHealth(n, snapshot).level === 'ok',
+  const asked = data.filter((n) => n !== master && !isMerelyUnasked(n, snapshot));
+  const replicas = asked.filter(
+    (n) =>
+      (rootMaster(n, snapshot) ?? masterOf(n, snapshot)) === master && nodeHealth(n, snapshot).level === 'ok',
   );
-  const sentence = text(
-    '{0} is master; {1} of {2} replicas in sync',
-    master.name,
-    replicas.length,
-    data.length - 1,
-  );
-  if (trouble.texts.length === 0 && replicas.length < data.length - 1) return health('warning', sentence);
+  const sentence =
+    asked.length === 0 && data.length > 1
+      ? text('{0} is master', master.name)
+      : text('{0} is master; {1} of {2} replicas in sync', master.name, replicas.length, asked.length);
+  if (trouble.texts.length === 0 && replicas.length < asked.length) return health('warning', sentence);
   return health(trouble.level, joinTexts([sentence, ...trouble.texts], '; ') ?? sentence);
 }
 
 /** Health of the sentinels as a group. */
 function sentinelHealth(snapshot: TopologySnapshot): Health {
-  const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const all = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const sentinels = all.filter((n) => !isMerelyUnasked(n, snapshot));
+  if (sentinels.length === 0 && all.length > 0) return health('ok', text('no sentinel was asked'));
   const well = sentinels.filter((n) => nodeHealth(n, snapshot).level === 'ok');
   const agree = text('{0} of {1} sentinels agree', well.length, sentinels.length);
   if (well.length === sentinels.length) return { level: 'ok', sentence: agree };
@@ -66,11 +70,24 @@ function sentinelHealth(snapshot: TopologySnapshot): Health {
     .slice(0, 2)
     .map((n) => text('{0}: {1}', n.name, nodeHealth(n, snapshot).sentence));
   const sentence = joinTexts([agree, ...bad], '; ') ?? agree;
-  return { level: well.length * 2 > sentinels.length ? 'warning' : 'error', sentence };
+  return { level: (sentinels.length - well.length) * 2 < all.length ? 'warning' : 'error', sentence };
 }
 
 /** Health of the topology as a whole, in one sentence. */
 export function topologyHealth(snapshot: TopologySnapshot): Health {
+  const { level, sentence } = healthOfAsked(snapshot);
+  const unasked = snapshot.nodes.filter((n) => isMerelyUnasked(n, snapshot));
+  const [first] = unasked;
+  if (!first) return health(level, sentence);
+  if (unasked.length === snapshot.nodes.length)
+    return health('warning', text('No server could be asked: {0}', nodeHealth(first, snapshot).sentence));
+  return health(
+    level,
+    text('{0} ({1} of {2} nodes not checked)', sentence, unasked.length, snapshot.nodes.length),
+  );
+}
+
+function healthOfAsked(snapshot: TopologySnapshot): Health {
   const found = healthSoFar(snapshot);
   const progress = describeProgress(snapshot);
   if (progress && (found.level === 'ok' || (isBeingWired(snapshot) && found.level !== 'off')))
@@ -157,7 +174,10 @@ function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure
     (s) => !s.replicas.some((r) => observedRole(r) === 'replica' && nodeHealth(r, snapshot).level === 'ok'),
   );
   const meantToHave = snapshot.nodes.some((n) => n.intended === 'replica');
-  const lacking = bare.filter(({ master }) => !(master && isAloneByChoice(master, snapshot)));
+  const lacking = bare.filter(
+    ({ master, replicas }) =>
+      !(master && isAloneByChoice(master, snapshot)) && !replicas.some((r) => isMerelyUnasked(r, snapshot)),
+  );
   if (meantToHave && lacking.length > 0) {
     const names = lacking.map((s) => s.master?.name ?? '').join(', ');
     const what = text('no replica in sync for {0}', names);
@@ -169,7 +189,9 @@ function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure
   return {
     level: 'ok',
     sentence:
-      meantToHave && bare.length === 0 ? text('{0}; every master has a replica in sync', served) : served,
+      meantToHave && bare.length === 0 && masters === serving.length
+        ? text('{0}; every master has a replica in sync', served)
+        : served,
   };
 }
 

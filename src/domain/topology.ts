@@ -1,4 +1,6 @@
 import { Failure } from './failure';
+import { hearsayOf, isReached } from './hearsay';
+import { hostOf, isAt } from './node-address';
 import type { SlotRange } from './slots/slot-ranges';
 import type {
   ClusterPeer,
@@ -10,6 +12,8 @@ import type {
   TopologySnapshot,
 } from './snapshot';
 import { text } from './text';
+
+export { hostOf, isAt, isReached };
 
 /** A master and the replicas under it. `master` is undefined when none of its nodes answers as master. */
 export interface Shard {
@@ -69,10 +73,6 @@ export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'co
 export const isUp = ({ container }: NodeSnapshot): boolean =>
   container?.state === 'running' || container?.state === 'paused';
 
-/** The host at which other nodes reach it; undefined if its container has no address now. */
-export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'host'>): string | undefined =>
-  container?.ip ?? host;
-
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
 export function addressOf(node: NodeSnapshot): string | undefined {
   const host = hostOf(node);
@@ -99,13 +99,6 @@ export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): No
 function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
   const [node, ...more] = nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined);
   return more.length === 0 ? node : undefined;
-}
-
-/** Whether others use this address for the node. */
-export function isAt(node: NodeSnapshot, ip: string, port: number): boolean {
-  const { name, container, addresses } = node;
-  if (addresses?.includes(`${ip}:${port}`)) return true;
-  return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
 
 /** The node that a replica says it replicates: by node id in a cluster, otherwise by address. */
@@ -138,33 +131,16 @@ function byClusterId(snapshot: TopologySnapshot): ReadonlyMap<string, NodeSnapsh
   return ids;
 }
 
-/** Whether the node that lists this peer is connected to it and does not consider it down. */
-export const isReached = ({ linkConnected, flags }: ClusterPeer): boolean =>
-  linkConnected && !flags.includes('fail') && !flags.includes('fail?');
-
-/**
- * The slots of a master outside this engine that is up, according to a node that is connected to it. Undefined for
- * every other node.
- */
+/** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
 export function slotsElsewhere(
   node: NodeSnapshot,
-  { nodes }: TopologySnapshot,
+  snapshot: TopologySnapshot,
 ): readonly SlotRange[] | undefined {
-  if (node.container !== undefined) return undefined;
-  for (const { answer } of nodes) {
-    if (answer.kind !== 'data') continue;
-    const { cluster, replication } = answer;
-    if (cluster) {
-      const peer = cluster.peers.find((p) => isAt(node, p.ip, p.port));
-      if (peer?.flags.includes('master') && isReached(peer)) return peer.slots;
-    } else if (replication.role === 'replica' && replication.link === 'up') {
-      if (isAt(node, replication.masterHost, replication.masterPort)) return [];
-    }
-  }
-  return undefined;
+  const said = hearsayOf(node, snapshot);
+  return said?.isUp && said.role === 'master' ? (said.slots ?? []) : undefined;
 }
 
-/** Whether a node is a master that we cannot ask, because it is outside this engine, but that others are connected to. */
+/** Whether a node is a master that we cannot ask, but that others are connected to. */
 export const isMasterElsewhere = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
   node !== undefined && slotsElsewhere(node, snapshot) !== undefined;
 
@@ -270,7 +246,10 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
   const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel').sort(byPlace);
   const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel').sort(byPlace);
   const beneath = new Map<NodeSnapshot, NodeSnapshot[]>();
-  for (const n of data) if (observedRole(n) === 'master') beneath.set(n, []);
+  // Operations need a master that answers, and none runs on servers that are watched by address.
+  const trustsHearsay = snapshot.origin === 'address';
+  for (const n of data)
+    if (observedRole(n) === 'master' || (trustsHearsay && isMasterElsewhere(n, snapshot))) beneath.set(n, []);
   const homeless = data.filter((n) => {
     if (beneath.has(n)) return false;
     const root = rootMaster(n, snapshot) ?? masterByHearsay(n, snapshot);

@@ -127,11 +127,13 @@ export async function gatherEvidence(
     trying('log', () => readOutput(engine, node)),
     trying('log file', () => readLogFile(engine, examined, inspected?.Config.WorkingDir ?? '')),
   ]);
-  return output ? { ...evidence, ...logEvidence(examined, output, file) } : evidence;
+  return output
+    ? { ...evidence, ...logEvidence(examined, output, file) }
+    : { ...evidence, isLogUnreadable: true };
 }
 
 /** Whether a master has paused writes; undefined if it has no slot to ask about. */
-async function probeWrites(node: NodeSnapshot, round: EvidenceRound): Promise<boolean | undefined> {
+async function probeWrites(node: NodeSnapshot, round: EvidenceRound): Promise<NodeEvidence['writesPaused']> {
   const target = round.targetTo(node.id);
   const slots = selfPeer(node) && ownSlots(node);
   if (!target || slots?.length === 0) return undefined;

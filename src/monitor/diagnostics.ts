@@ -6,9 +6,11 @@ import { Emitter } from '../domain/emitter';
 import type { NodeEvidence } from '../domain/evidence';
 import { errorMessage, throwIfCancelled } from '../domain/failure';
 import type { FirstSeen } from '../domain/findings/evaluate-rules';
+import type { Gap } from '../domain/findings/inputs';
 import type { Finding, Rule } from '../domain/findings/rule';
 import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
+import type { Text } from '../domain/text';
 import { containerOf } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
@@ -61,12 +63,15 @@ interface TopologyDiagnostics {
   judged: TopologySnapshot | undefined;
   judgedAt: number;
   findings: readonly Finding[];
+  notChecked?: Text | undefined;
 }
 
 /** A topology with its evidence, and everything that is wrong with it. */
 export interface Examination {
   readonly topology: TopologySnapshot;
   readonly findings: readonly Finding[];
+  /** What could not be checked. */
+  readonly gaps?: readonly Gap[];
 }
 
 /** Findings for the topologies being viewed. Queries the nodes sparingly, and not at all while no one is looking. */
@@ -91,6 +96,11 @@ export class Diagnostics {
   /** A topology's findings, most severe first. Empty if it has not been evaluated. */
   of(topologyId: string): readonly Finding[] {
     return this.#cases.get(topologyId)?.findings ?? NONE;
+  }
+
+  /** One line on what the last evaluation could not check; undefined if it had all it needs. */
+  notChecked(topologyId: string): Text | undefined {
+    return this.#cases.get(topologyId)?.notChecked;
   }
 
   /** The topology with the evidence behind its findings, which repairs are planned from. */
@@ -128,7 +138,8 @@ export class Diagnostics {
       const topology = this.examined(topologyId);
       if (!first || !topology) return undefined;
       const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules));
-      if (now() - began >= rules.settleTimeMs(first, topology, findings)) return { topology, findings };
+      if (now() - began >= rules.settleTimeMs(first, topology, findings))
+        return { topology, findings, gaps: rules.gapsIn(topology, rules.ALL_RULES) };
       await sleep(pauseMs);
       await this.#source.askAll(topologyId);
       const { gatheredAt, mark } = this.#case(topologyId);
@@ -208,11 +219,14 @@ export class Diagnostics {
     const at = this.#case(id);
     const now = this.#source.now();
     const since = now - at.judgedAt > BREAK_MS ? new Map() : at.since;
-    const evaluation = rules.evaluateRules(this.#withEvidence(topology), since, now, this.#rules(id, rules));
+    const examined = this.#withEvidence(topology);
+    const notChecked = rules.describeGaps(rules.gapsIn(examined, rules.ALL_RULES));
+    const evaluation = rules.evaluateRules(examined, since, now, this.#rules(id, rules));
     at.since = evaluation.since;
     at.judged = topology;
     at.judgedAt = now;
-    if (deepEqual(evaluation.findings, at.findings)) return;
+    if (deepEqual(evaluation.findings, at.findings) && deepEqual(notChecked, at.notChecked)) return;
+    at.notChecked = notChecked;
     at.findings = evaluation.findings;
     this.#changed.emit(id);
   }

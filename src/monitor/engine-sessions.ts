@@ -82,6 +82,7 @@ export class EngineSessions {
     ends: Map<EngineSession, Ending>;
   }>();
   #all: readonly EngineSession[];
+  #addresses: EngineSession | undefined;
 
   /** @param make creates a session for a context or address, or for the current engine if undefined */
   constructor(make: (asked: string | undefined) => EngineSession) {
@@ -91,6 +92,21 @@ export class EngineSessions {
 
   get all(): readonly EngineSession[] {
     return this.#all;
+  }
+
+  /** The servers that are watched by address. They are not among {@link all}: nothing can be created or changed there. */
+  get addresses(): EngineSession | undefined {
+    return this.#addresses;
+  }
+
+  /** The engines, and the servers that are watched by address. */
+  get shown(): readonly EngineSession[] {
+    return this.#addresses ? [...this.#all, this.#addresses] : this.#all;
+  }
+
+  showAddresses(session: EngineSession): void {
+    this.#addresses = session;
+    for (const one of this.#attached) this.#attach(one);
   }
 
   /** The current engine's session, which always exists. */
@@ -136,6 +152,7 @@ export class EngineSessions {
   /** An engine's topologies. If two sessions reach the same engine, only the first one has them. */
   topologiesOf(session: EngineSession): readonly TopologySnapshot[] {
     const { topologies } = session.monitor.store;
+    if (session === this.#addresses) return topologies;
     const before = this.#all
       .slice(0, this.#all.indexOf(session))
       .flatMap((one) => one.monitor.store.topologies);
@@ -159,7 +176,7 @@ export class EngineSessions {
   of(id: unknown): EngineSession | undefined {
     if (typeof id !== 'string') return undefined;
     const [owner = ''] = id.split('#');
-    return this.#all.find((session) => {
+    return this.shown.find((session) => {
       const { store } = session.monitor;
       return session.id === owner || store.get(owner) || store.findNode(id) || store.findJoining(id);
     });
@@ -186,7 +203,7 @@ export class EngineSessions {
   }
 
   dispose(): void {
-    for (const session of this.#all) session.dispose();
+    for (const session of this.shown) session.dispose();
   }
 
   #attach({
@@ -196,6 +213,6 @@ export class EngineSessions {
     attach: (session: EngineSession) => Ending;
     ends: Map<EngineSession, Ending>;
   }): void {
-    for (const session of this.#all) if (!ends.has(session)) ends.set(session, attach(session));
+    for (const session of this.shown) if (!ends.has(session)) ends.set(session, attach(session));
   }
 }

@@ -1,6 +1,7 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Engine } from '../docker/engine';
 import { execCommands, openTunnel } from '../docker/exec';
+import { isLoopback } from '../domain/addresses';
 import type { Login } from '../domain/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../domain/snapshot';
 import type { Target } from '../redis/dial';
@@ -75,7 +76,7 @@ export function serverTarget(
 /** On the built-in engine, whose addresses are all on loopback, servers do not listen on that of a network's holder. */
 function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | undefined {
   if (!sharedNetwork) return ip;
-  return isLoopback(sharedNetwork.ip) ? undefined : sharedNetwork.ip;
+  return isLoopback(sharedNetwork.ip ?? '') ? undefined : sharedNetwork.ip;
 }
 
 /** How long the server's own client may take, ms. */
@@ -101,5 +102,3 @@ export const connectionKey = ({
   host,
   port,
 }: Pick<NodeSnapshot, 'container' | 'host' | 'port'>): string => `${container?.id ?? host}:${port}`;
-
-const isLoopback = (address = '') => address.startsWith('127.') || address === '::1';

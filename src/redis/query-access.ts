@@ -10,6 +10,7 @@ import {
 } from '../domain/evidence';
 import { NodeConnection } from './connection';
 import type { Target } from './dial';
+import { ServerError } from './reply';
 
 // What a server would let clients and other nodes do, found out without changing anything.
 
@@ -55,17 +56,17 @@ const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
 const MAX_USERS = 50;
 
 /**
- * The commands that restricted users may not run. Empty before Redis 7.0, which cannot be asked.
+ * The commands that restricted users may not run. Undefined if the server does not say, as before Redis 7.0.
  * @throws NoRoute, NoReply
  */
 export async function askDeniedCommands(
   connection: NodeConnection,
   acl: readonly string[],
   commands: readonly string[] = DATA_COMMANDS,
-): Promise<DeniedCommands[]> {
+): Promise<DeniedCommands[] | undefined> {
   const restricted = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
   const users = (parseServerAccess(restricted).users ?? []).slice(0, MAX_USERS);
-  return Promise.all(
+  const denied = await Promise.all(
     users.map(async (user) => {
       const replies = await connection.batch(
         commands.map((command) => [
@@ -76,12 +77,14 @@ export async function askDeniedCommands(
           ...(ARGUMENTS[command] ?? []),
         ]),
       );
+      if (replies.every((reply) => reply instanceof ServerError)) return undefined;
       // A user who is denied our sample key may have others.
       const isDenied = (reply: unknown): boolean =>
         typeof reply === 'string' && / (command|channel)$/.test(reply);
       return { user, commands: commands.filter((_, i) => isDenied(replies[i])) };
     }),
   );
+  return denied.every((one) => one !== undefined) ? denied : undefined;
 }
 
 /** The commands for failovers that rename-command has removed. @throws NoRoute, NoReply */
@@ -101,14 +104,21 @@ const PAUSED_MS = 300;
  * @param key a key that does not exist, in one of the master's slots
  * @throws NoRoute, NoReply, ServerError
  */
-export async function areWritesPaused(shared: NodeConnection, target: Target, key: string): Promise<boolean> {
+export async function areWritesPaused(
+  shared: NodeConnection,
+  target: Target,
+  key: string,
+): Promise<boolean | 'unknown'> {
   const own = new NodeConnection(target);
   try {
     await own.batch([['PING']]);
     const reply = own.batch([['PFCOUNT', key]], 10_000);
     const isLate = (): Promise<boolean> =>
       Promise.race([reply.then(() => false), sleep(PAUSED_MS, true, { ref: false })]);
-    if (!(await isLate())) return false;
+    if (!(await isLate())) {
+      const [said] = await reply;
+      return said instanceof ServerError && /^NOPERM|unknown command/.test(said.message) ? 'unknown' : false;
+    }
     // A server that is merely slow answers in order.
     await shared.batch([['PING']]);
     return await isLate();

@@ -33,7 +33,9 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
   if (info instanceof ServerError) throw info;
   const fields = parseInfo(String(info));
   const number = (field: string) => Number(fields.get(field) ?? 0) || 0;
-  const config = fieldsOf(reply);
+  const told = fieldsOf(reply);
+  // Managed services may show only a few settings. The rest would read as not set.
+  const config = told?.has('repl-timeout') ? told : undefined;
   const users = Array.isArray(acl) ? acl.map(String) : undefined;
   const access = users && accessIn(users);
   // The output includes the snapshots of full syncs, and the input includes reads.

@@ -75,6 +75,7 @@ export async function queryNode(
       server: { ...(await meter.measure({ ...poll, stats, cluster }, ask)), ...refusal },
       replication: replicationFacts(fields),
       cluster,
+      ...(kind.cluster && !cluster && { refused: 'CLUSTER' }),
     };
   } catch (error) {
     return {
@@ -140,6 +141,13 @@ function sentinelFacts(
   [, myId, ...about]: readonly (Reply | ServerError | undefined)[],
   masters: readonly string[],
 ) {
+  const isRefusal = (reply: unknown): reply is ServerError =>
+    reply instanceof ServerError && reply.code === 'NOPERM';
+  // Without these lists, it would seem to know nobody.
+  const refusal = about.find(
+    (reply, i) => isRefusal(reply) && ABOUT_MASTER[i % ABOUT_MASTER.length] !== 'CKQUORUM',
+  );
+  if (refusal) throw refusal;
   const views = masters.flatMap((_, i) => {
     const from = i * ABOUT_MASTER.length;
     const [master, replicas, sentinels, quorum] = about.slice(from, from + ABOUT_MASTER.length);
@@ -151,6 +159,7 @@ function sentinelFacts(
     myId: typeof myId === 'string' ? myId : '',
     tilt: fields.get('sentinel_tilt') === '1',
     views,
+    ...(about.some(isRefusal) && { refused: 'SENTINEL CKQUORUM' as const }),
   };
 }
 

@@ -13,6 +13,7 @@ import {
   distinctEntries,
   isMaster,
   lineOf,
+  listedMasters,
   membersIn,
   parties,
   saidOf,
@@ -21,9 +22,11 @@ import {
 import { areApart, commonNetwork, hasFixedAddress, networksOf, networkWords } from './containers';
 import {
   evidenceLine,
+  groupBy,
   idsOf,
   type Match,
   namesOf,
+  observation,
   oncePerSnapshot,
   type Rule,
   replicasIn,
@@ -77,6 +80,8 @@ const isAlone = ({ by, others }: Cut): boolean => others > 1 && by.length === ot
 
 export const cutPeers: Rule = {
   id: 'cut-peers',
+  needs: ['cluster'],
+  uses: ['container', 'config'],
   summary: 'Some nodes cannot reach each other, although they are responding',
   severities: ['error'],
   repairs: ['joinNetwork'],
@@ -127,6 +132,8 @@ function joined(
 /** A node that answers clients but that no other node can reach over the cluster bus. */
 export const deafBus: Rule = {
   id: 'deaf-bus',
+  needs: ['cluster'],
+  uses: ['container', 'config'],
   summary: 'No other node can reach a node: its bus port is blocked, or it is on another network',
   severities: ['error'],
   repairs: ['joinNetwork'],
@@ -151,7 +158,7 @@ export const deafBus: Rule = {
             .slice(0, 6)
             .map(({ by, peer }) => evidenceLine(by.node, lineOf(peer))),
           ...(network === undefined ? [] : [node, ...cut.by.slice(0, 1).map((m) => m.node)]).map((n) =>
-            evidenceLine(n, networkWords(n)),
+            observation(n, networkWords(n)),
           ),
         ],
         explains: DISCONNECTED,
@@ -188,7 +195,14 @@ const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted
     const own = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
       (ip): ip is string => ip !== undefined && ip !== '',
     );
-    if (!config || own.length === 0 || config.announceIp !== '' || config.announceClientIp !== '') return [];
+    if (
+      !config ||
+      !node.container ||
+      own.length === 0 ||
+      config.announceIp !== '' ||
+      config.announceClientIp !== ''
+    )
+      return [];
     // What it says of itself is what its clients are told.
     const isStale = members.length > 1 && self.ip !== '' && !isLoopback(self.ip) && !own.includes(self.ip);
     if (!isStale && entries.get(view.myId)?.every(({ ip }) => own.includes(ip))) return [];
@@ -212,6 +226,7 @@ const isInside = (ip: string, { container }: NodeSnapshot, by: ClusterMember): b
 
 export const driftedAddress: Rule = {
   id: 'drifted-address',
+  needs: ['cluster', 'container', 'config'],
   summary: 'Nodes are listed at addresses that they no longer have',
   severities: ['error', 'warning'],
   repairs: ['fixAddress', 'reintroduceNodes'],
@@ -241,8 +256,8 @@ export const driftedAddress: Rule = {
         nodes: idsOf(nodes),
         evidence: drifted
           .flatMap(({ node, own, wrong: [w] }) => [
-            ...(w ? [evidenceLine(w.by.node, `${node.name}: ${lineOf(w.peer)}`)] : []),
-            evidenceLine(node, `address ${own.join(', ')}`),
+            ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
+            observation(node, `address ${own.join(', ')}`),
           ])
           .slice(0, 12),
         explains: [...DISCONNECTED, { rules: ['cut-peers', 'deaf-bus'] }],
@@ -269,7 +284,7 @@ function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
       nodes: [node.id],
       evidence: [
         evidenceLine(node, `master_host:${host}`),
-        evidenceLine(master.node, `address ${master.place.ip}`),
+        observation(master.node, `address ${master.place.ip}`),
       ],
       explains: DISCONNECTED,
       remedy: repairWith({ kind: 'reintroduceNodes', nodes: [node.id] }),
@@ -278,6 +293,7 @@ function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
 
 export const sameNodeId: Rule = {
   id: 'same-node-id',
+  needs: ['cluster'],
   summary: 'Nodes have the same node id, because nodes.conf was copied',
   severities: ['error'],
   repairs: ['separateTwins'],
@@ -298,12 +314,7 @@ export const sameNodeId: Rule = {
           'The other nodes consider them one node whose address keeps changing. Clients end up on either, and each accepts writes that the other does not have.',
         ),
         nodes: idsOf(nodes),
-        evidence: [
-          ...same.map((m) =>
-            evidenceLine(m.node, `CLUSTER MYID ${id.slice(0, 8)} ${m.self.flags.join(',')}`),
-          ),
-          ...listed.slice(0, 4),
-        ],
+        evidence: [...same.map((m) => evidenceLine(m.node, lineOf(m.self))), ...listed.slice(0, 4)],
         explains: [...DISCONNECTED, { rules: ['drifted-address'], on: idsOf(nodes) }],
         remedy: repairWith({ kind: 'separateTwins', nodes: idsOf(nodes) }),
       };
@@ -313,6 +324,7 @@ export const sameNodeId: Rule = {
 /** Nodes that announce an address at which they cannot be reached (cluster-announce-…). */
 export const misannounced: Rule = {
   id: 'misannounced',
+  needs: ['cluster', 'container', 'config'],
   summary: 'A node announces an address at which it does not respond',
   severities: ['error'],
   repairs: ['correctAnnouncement'],
@@ -333,7 +345,7 @@ export const misannounced: Rule = {
             ...Object.entries(config?.announced ?? {}).map(([name, value]) =>
               evidenceLine(node, `${name} ${value}`),
             ),
-            evidenceLine(node, `${address}: ${wrong.met}`),
+            observation(node, `${address}: ${wrong.met}`),
           ],
           explains: [
             ...DISCONNECTED,
@@ -348,19 +360,16 @@ export const misannounced: Rule = {
 /** Masters with slots and equal configuration epochs: if both claim a slot, no node can tell which claim is newer. */
 export const equalEpochs: Rule = {
   id: 'equal-epochs',
+  needs: ['cluster'],
   summary: 'Masters have the same configuration epoch',
   severities: ['warning'],
   repairs: ['separateEpochs'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const byEpoch = new Map<number, ClusterMember[]>();
-    for (const m of membersIn(snapshot)) {
-      if (!isMaster(m.self) || m.self.slots.length === 0) continue;
-      byEpoch.set(m.self.configEpoch, [...(byEpoch.get(m.self.configEpoch) ?? []), m]);
-    }
-    return [...byEpoch]
-      .filter(([, same]) => same.length > 1)
-      .map(([epoch, same]) => {
+    return groupBy(listedMasters(snapshot), ({ line }) => line.configEpoch)
+      .filter((same) => same.length > 1)
+      .map((same) => {
+        const epoch = same[0].line.configEpoch;
         const nodes = same.map((m) => m.node);
         return {
           about: `${epoch}`,
@@ -369,7 +378,7 @@ export const equalEpochs: Rule = {
             'When nodes see two owners of a slot, they trust the one with the higher epoch. With equal epochs they may disagree permanently.',
           ),
           nodes: idsOf(nodes),
-          evidence: nodes.map((n) => evidenceLine(n, `configEpoch ${epoch}`)),
+          evidence: same.map(({ by, line }) => evidenceLine(by.node, lineOf(line))),
           remedy: repairWith({ kind: 'separateEpochs', nodes: idsOf(nodes) }),
         };
       });
@@ -381,6 +390,7 @@ const GONE = ['fail', 'noaddr', 'handshake'];
 /** Nodes that are gone for good but still listed. Not those that own slots: their absence has its own finding. */
 export const leftovers: Rule = {
   id: 'leftovers',
+  needs: ['cluster', 'container'],
   summary: 'A node that no longer exists is still listed',
   severities: ['warning'],
   repairs: ['forgetNodes'],
@@ -448,6 +458,8 @@ export function majorityIsLost(snapshot: TopologySnapshot): boolean {
 
 export const lostMajority: Rule = {
   id: 'lost-majority',
+  needs: ['cluster'],
+  uses: ['container'],
   summary: 'Too many masters are down to elect a replacement',
   severities: ['error'],
   repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
@@ -489,6 +501,7 @@ export const lostMajority: Rule = {
 /** A node outside the cluster that the others form: it knows no other nodes, or different ones. */
 export const strangers: Rule = {
   id: 'strangers',
+  needs: ['cluster'],
   summary: 'A node is not part of the cluster that the others form',
   severities: ['error'],
   repairs: ['reintroduceNodes'],

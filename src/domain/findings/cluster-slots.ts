@@ -10,7 +10,9 @@ import {
   claimedAt,
   includesSlot,
   isMaster,
+  type ListedMaster,
   lineOf,
+  listedMasters,
   membersIn,
   saidOf,
   signatureOf,
@@ -18,11 +20,13 @@ import {
   slotsWhere,
   unownedSlots,
 } from './cluster-views';
-import { evidenceLine, idsOf, type Match, namesOf, type Rule, wakeNodes } from './rule';
+import { evidenceLine, idsOf, type Match, namesOf, observation, type Rule, wakeNodes } from './rule';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
 export const ownerAway: Rule = {
   id: 'owner-away',
+  needs: ['cluster'],
+  uses: ['container'],
   summary: 'Slots are not served, because their master is not responding',
   severities: ['error'],
   repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
@@ -73,6 +77,7 @@ function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMem
 /** With cluster-require-full-coverage, a single unserved slot makes the cluster reject every command. */
 export const refusesAll: Rule = {
   id: 'refuses-all',
+  needs: ['cluster', 'config'],
   summary: 'All commands are rejected because some slots are not served',
   severities: ['error'],
   repairs: ['allowPartialCoverage'],
@@ -105,6 +110,7 @@ export const refusesAll: Rule = {
 
 export const twoOwners: Rule = {
   id: 'two-owners',
+  needs: ['cluster'],
   summary: 'Slots have two owners',
   severities: ['error'],
   repairs: ['agreeOnSlots'],
@@ -120,12 +126,7 @@ export const twoOwners: Rule = {
         what: text('Slots {0} have two owners', formatSlots(slots)),
         why: text('Both accept writes for them, so the same key may have two values.'),
         nodes: [...rivals].map((m) => m.node.id),
-        evidence: [...rivals].map((m) =>
-          evidenceLine(
-            m.node,
-            `myself,master epoch ${m.self.configEpoch} slots ${formatSlots(m.self.slots)}`,
-          ),
-        ),
+        evidence: [...rivals].map((m) => evidenceLine(m.node, lineOf(m.self))),
         remedy: repairWith({ kind: 'agreeOnSlots', slots }),
       },
     ];
@@ -135,6 +136,7 @@ export const twoOwners: Rule = {
 /** Slots that no node serves although all masters answer. */
 export const unassignedSlots: Rule = {
   id: 'unassigned-slots',
+  needs: ['cluster'],
   summary: 'Slots are unassigned',
   severities: ['error'],
   repairs: ['coverSlots'],
@@ -146,7 +148,7 @@ export const unassignedSlots: Rule = {
     const strays = snapshot.nodes.flatMap((node) =>
       (node.evidence?.strayKeys ?? [])
         .filter(({ slot }) => includesSlot(slots, slot))
-        .map(({ slot, keys }) => evidenceLine(node, `CLUSTER COUNTKEYSINSLOT ${slot}: ${keys}`)),
+        .map(({ slot, keys }) => observation(node, `keys in slot ${slot}: ${keys}`)),
     );
     const count = countSlots(slots);
     return [
@@ -174,6 +176,7 @@ export const unassignedSlots: Rule = {
 /** Nodes whose view of slot ownership differs from that of the majority ("Nodes don't agree about configuration"). */
 export const viewsDiffer: Rule = {
   id: 'views-differ',
+  needs: ['cluster'],
   summary: 'Nodes disagree about the owner of slots',
   severities: ['error'],
   repairs: ['agreeOnSlots'],
@@ -211,7 +214,7 @@ export const viewsDiffer: Rule = {
         nodes: idsOf(differing),
         evidence: [...most.slice(0, 1), ...rest.flat()]
           .slice(0, 6)
-          .map((m) => evidenceLine(m.node, ownerLine(m, slots[0]?.[0]))),
+          .map((m) => observation(m.node, ownerLine(m, slots[0]?.[0]))),
         remedy: repairWith({ kind: 'agreeOnSlots', slots }),
       },
     ];
@@ -232,20 +235,20 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
 }
 
 /** Masters with slots and the number of replicas they list, stopped ones included. */
-function replicaCounts(snapshot: TopologySnapshot): { master: ClusterMember; replicas: number }[] {
-  return membersIn(snapshot)
-    .filter((m) => isMaster(m.self) && m.self.slots.length > 0)
-    .map((master) => ({
-      master,
-      replicas: master.view.peers.filter(
-        (p) => p.masterId === master.view.myId && !p.flags.includes('noaddr'),
-      ).length,
-    }));
+function replicaCounts(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
+  return listedMasters(snapshot).map((master) => ({
+    ...master,
+    // A replica that has failed still counts: it is reported as a node that is down.
+    replicas: master.by.view.peers.filter((p) => p.masterId === master.line.id && !p.flags.includes('noaddr'))
+      .length,
+  }));
 }
 
 /** A master without a replica, if replicas were planned or other masters have one. Stopped replicas count. */
 export const bareMaster: Rule = {
   id: 'bare-master',
+  needs: ['cluster'],
+  uses: ['container'],
   summary: 'A master has no replica',
   severities: ['warning', 'info'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
@@ -258,15 +261,15 @@ export const bareMaster: Rule = {
     // A replica whose machine does not respond is covered by the finding about that machine.
     return counts
       .filter((c) => c.replicas === 0)
-      .map(({ master: { node, view } }) => ({ node, absent: returning(snapshot, node, view) }))
+      .map(({ node, by }) => ({ node, by, absent: returning(snapshot, node, by.view) }))
       .filter(({ absent }) => !absent.some(({ container }) => container?.machineIsAway))
-      .map(({ node, absent }) => ({
+      .map(({ node, by, absent }) => ({
         about: node.id,
         ...(isAloneByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
         why: text('If it fails, no replica can take over, and its slots are not served.'),
         nodes: [node.id],
-        evidence: [evidenceLine(node, 'connected_slaves:0')],
+        evidence: [observation(by.node, `lists no replica of ${node.name}`)],
         remedy: wakeNodes(absent) ?? repairWith({ kind: 'attachReplica', master: node.id }),
       }));
   },
@@ -289,6 +292,7 @@ const returning = (
 /** Replicas that could be distributed better. Masters without any have their own finding. */
 export const unevenReplicas: Rule = {
   id: 'uneven-replicas',
+  needs: ['cluster'],
   summary: 'Replicas are distributed unevenly over the masters',
   severities: ['info'],
   repairs: ['spreadReplicas'],
@@ -304,8 +308,8 @@ export const unevenReplicas: Rule = {
         what: text('Replicas are distributed unevenly: {0} to {1} per master', least, most),
         why: text('Masters with few replicas are at the greatest risk.'),
         nodes: [],
-        evidence: counts.map(({ master, replicas }) =>
-          evidenceLine(master.node, `connected_slaves:${replicas}`),
+        evidence: counts.map(({ node, by, replicas }) =>
+          observation(by.node, `replicas of ${node.name} that it lists: ${replicas}`),
         ),
         remedy: repairWith({ kind: 'spreadReplicas' }),
       },
@@ -318,6 +322,7 @@ const ANNOUNCES = 7;
 
 export const unreachableRedirection: Rule = {
   id: 'unreachable-redirection',
+  needs: ['cluster', 'container', 'config'],
   summary: 'Clients on this machine are redirected to addresses that they cannot reach',
   severities: ['info'],
   repairs: ['publishPort'],
@@ -340,7 +345,7 @@ export const unreachableRedirection: Rule = {
         nodes: idsOf(nodes),
         evidence: unreachable
           .slice(0, 6)
-          .map((m) => evidenceLine(m.node, `MOVED … ${m.self.ip}:${m.self.port}`)),
+          .map((m) => observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`)),
         remedy: canBePublished(snapshot)
           ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
           : advise(

@@ -1,3 +1,4 @@
+import { hearsayOf } from '../hearsay';
 import { configSignature } from '../parse/cluster-nodes';
 import { SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -104,8 +105,28 @@ export function distinctEntries(members: readonly ClusterMember[]): Entries {
 }
 
 /** The relevant parts of a line of CLUSTER NODES. */
-export const lineOf = ({ id, ip, port, flags, linkConnected }: ClusterPeer): string =>
-  `${id.slice(0, 8)} ${ip}:${port} ${flags.join(',')} ${linkConnected ? 'connected' : 'disconnected'}`;
+export const lineOf = ({ id, ip, port, busPort, flags, configEpoch, linkConnected }: ClusterPeer): string =>
+  `${id.slice(0, 8)}… ${ip}:${port}@${busPort} ${flags.join(',')} … ${configEpoch} ${linkConnected ? 'connected' : 'disconnected'}`;
+
+/** A master with slots, as `by` lists it: the master itself or, if that was not asked, a peer. */
+export interface ListedMaster {
+  readonly node: NodeSnapshot;
+  readonly line: ClusterPeer;
+  readonly by: ClusterMember;
+}
+
+/** The masters that serve slots and are up. */
+export function listedMasters(snapshot: TopologySnapshot): ListedMaster[] {
+  const members = membersIn(snapshot);
+  const unasked = snapshot.nodes.flatMap((node) => {
+    const { id, isUp } = hearsayOf(node, snapshot) ?? {};
+    const [said] = id && isUp ? saidOf(id, members) : [];
+    return said ? { node, line: said.peer, by: said.by } : [];
+  });
+  return [...members.map((by) => ({ node: by.node, line: by.self, by })), ...unasked].filter(
+    ({ line }) => isMaster(line) && line.slots.length > 0,
+  );
+}
 
 /** Adjacent slots with the same claimants and listed owners. */
 interface Claimed {

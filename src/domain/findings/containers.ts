@@ -5,12 +5,22 @@ import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 import { containerOf } from '../topology';
-import { evidenceLine, idsOf, type Match, namesOf, type Rule, reconnect, someNames } from './rule';
+import {
+  evidenceLine,
+  idsOf,
+  type Match,
+  namesOf,
+  observation,
+  type Rule,
+  reconnect,
+  someNames,
+} from './rule';
 import { exitsOf, symptomsOfAbsence } from './symptoms';
 
 /** A running node that is connected to no network. */
 export const cutOff: Rule = {
   id: 'cut-off',
+  needs: ['container'],
   summary: 'A running node is connected to no network',
   severities: ['error'],
   repairs: ['joinNetwork'],
@@ -28,7 +38,7 @@ export const cutOff: Rule = {
         nodes: idsOf(lost),
         evidence: lost
           .slice(0, 6)
-          .map((node) => evidenceLine(node, `${containerOf(node).status}; networks: -`)),
+          .map((node) => observation(node, `${containerOf(node).status}; networks: -`)),
         remedy: reconnect(lost, network),
         explains: symptomsOfAbsence(lost, snapshot),
       };
@@ -38,6 +48,7 @@ export const cutOff: Rule = {
 /** Certificates that have expired or soon will. The repair renews all of them, because they were issued together. */
 export const endingCertificate: Rule = {
   id: 'ending-certificate',
+  needs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
   severities: ['error', 'warning'],
   repairs: ['renewCertificates'],
@@ -58,7 +69,7 @@ export const endingCertificate: Rule = {
             : text('The certificates of these nodes expire within a month: {0}', names),
         why: text('After that, clients, replicas and other nodes refuse to connect to them.'),
         nodes: idsOf(ending),
-        evidence: ending.map((node) => evidenceLine(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
+        evidence: ending.map((node) => observation(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
         remedy: repairWith({ kind: 'renewCertificates', nodes: idsOf(certified) }),
       },
     ];
@@ -79,6 +90,7 @@ const leftMs = (node: NodeSnapshot): number => endOf(node) - (node.evidence?.at 
  */
 export const foreignCertificate: Rule = {
   id: 'foreign-certificate',
+  needs: ['container'],
   summary: 'A TLS certificate does not cover the current address of its node',
   severities: ['warning', 'info'],
   repairs: ['renewCertificates'],
@@ -97,7 +109,7 @@ export const foreignCertificate: Rule = {
           what: text('The certificate of {0} does not cover its current address', node.name),
           why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
           nodes: [node.id],
-          evidence: [evidenceLine(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
+          evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
           remedy: repairWith({ kind: 'renewCertificates', nodes: [node.id] }),
         },
       ];
@@ -109,6 +121,7 @@ const BUSY = 0.2;
 
 export const hanging: Rule = {
   id: 'hanging',
+  needs: ['container'],
   summary: 'A server is busy and does not respond',
   severities: ['error'],
   repairs: [],
@@ -123,7 +136,7 @@ export const hanging: Rule = {
       nodes: [node.id],
       evidence: [
         evidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
-        evidenceLine(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
+        observation(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
       ],
       remedy: advise(
         text(
@@ -151,6 +164,7 @@ interface Affected {
  */
 export const modulesTwice: Rule = {
   id: 'modules-twice',
+  needs: ['container'],
   summary: 'A server has to load a module twice, so it exits when it starts',
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'loadModulesOnce'],
@@ -204,6 +218,7 @@ const linesOf = ({ node, modules }: Affected) =>
 /** A data node that stores its data in the container itself, where it is lost with the container. */
 export const noVolume: Rule = {
   id: 'no-volume',
+  needs: ['container', 'config'],
   summary: 'A node stores its data in its container, not on a volume',
   severities: ['warning'],
   repairs: ['recreateWithVolume'],
@@ -222,7 +237,7 @@ export const noVolume: Rule = {
           nodes: [node.id],
           evidence: [
             evidenceLine(node, `dir ${dir}`),
-            evidenceLine(node, `mounts: ${container.mounts.map((m) => m.destination).join(', ') || '-'}`),
+            observation(node, `mounts: ${container.mounts.map((m) => m.destination).join(', ') || '-'}`),
           ],
           remedy: repairWith({ kind: 'recreateWithVolume', nodes: [node.id] }),
         },
@@ -240,6 +255,7 @@ const wasKilled = ({ container, evidence }: NodeSnapshot): boolean =>
 
 export const outOfMemory: Rule = {
   id: 'out-of-memory',
+  needs: ['container'],
   summary: 'A server was killed because it ran out of memory',
   severities: ['error'],
   repairs: [],
@@ -252,7 +268,7 @@ export const outOfMemory: Rule = {
       nodes: [node.id],
       evidence: [
         evidenceLine(node, `OOMKilled, ${containerOf(node).status}`),
-        evidenceLine(node, `memory limit ${formatBytes(node.evidence?.container?.memoryLimit ?? 0)}`),
+        observation(node, `memory limit ${formatBytes(node.evidence?.container?.memoryLimit ?? 0)}`),
       ],
       remedy: advise(text('Give the container more memory, or set maxmemory well below its limit.')),
       explains: exitsOf([node]),
@@ -262,6 +278,7 @@ export const outOfMemory: Rule = {
 /** A frozen container: its clock stands still, and its connections stay open but silent. */
 export const paused: Rule = {
   id: 'paused',
+  needs: ['container'],
   summary: 'A container is paused',
   severities: ['warning'],
   repairs: ['unpauseNodes'],
@@ -291,6 +308,7 @@ export const paused: Rule = {
 /** A host port that two containers publish, so that only one of them can run. */
 export const portTaken: Rule = {
   id: 'port-taken',
+  needs: ['container'],
   summary: 'Two containers publish the same port',
   severities: ['warning'],
   repairs: [],
@@ -305,7 +323,7 @@ export const portTaken: Rule = {
           what: text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
           why: text('Only one of them can run at a time.'),
           nodes: [node.id],
-          evidence: [evidenceLine(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
+          evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
           remedy: advise(text('Recreate one of the containers with a different port.')),
           explains: exitsOf([node]),
         },

@@ -76,6 +76,7 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
 
 export const settingsDiffer: Rule = {
   id: 'settings-differ',
+  needs: ['config'],
   summary: 'Nodes differ in a setting that matters in a failover',
   severities: ['warning', 'info'],
   repairs: [],

@@ -45,6 +45,7 @@ import {
   noReplica,
   tooFewMasters,
 } from './failover-readiness';
+import { runnableRules } from './inputs';
 import { machineAway, machineStopped, vitalMachine } from './machines';
 import { MISSING_PARTS } from './missing-parts';
 import { NEVER_CONNECTED } from './never-connected';
@@ -253,7 +254,7 @@ export function evaluateRules(
   const findings: Finding[] = [];
   const due = new Set<string>();
   const expected = expectedFindings(snapshot);
-  for (const rule of applicable(rules, snapshot)) {
+  for (const rule of runnableRules(applicable(rules, snapshot), snapshot)) {
     if (expected.includes(rule.id)) continue;
     for (const found of rule.find(snapshot)) {
       const id = `${rule.id}/${found.about}`;

@@ -51,6 +51,8 @@ function hasFailed(node: NodeSnapshot): boolean {
 
 export const exited: Rule = {
   id: 'exited',
+  needs: ['container'],
+  uses: ['log', 'config'],
   summary: 'A container exited by itself, or could not be started',
   severities: ['error'],
   repairs: ['startNodes'],
@@ -107,6 +109,8 @@ const isNotListening = (answer: NodeSnapshot['answer']): boolean =>
 
 export const restarting: Rule = {
   id: 'restarting',
+  needs: ['container'],
+  uses: ['log', 'config'],
   summary: 'A container keeps restarting',
   severities: ['error'],
   repairs: [],
@@ -140,6 +144,8 @@ export const restarting: Rule = {
 /** A start script that is still waiting for something, or that outlived its server. */
 export const notListening: Rule = {
   id: 'not-listening',
+  needs: ['container', 'log'],
+  uses: ['config'],
   summary: 'A container is running, but its server is not',
   severities: ['error'],
   repairs: [],

@@ -5,7 +5,7 @@ import { text } from '../text';
 import { hasChosenNodes, ownSlots } from '../topology';
 import { membersIn } from './cluster-views';
 import { brokenLinks } from './replication-links';
-import { evidenceLine, idsOf, type Match, type Rule, shardsIn, someNames } from './rule';
+import { evidenceLine, idsOf, type Match, observation, type Rule, shardsIn, someNames } from './rule';
 import { opinionsIn } from './sentinel-views';
 import { SENTINELS_WITHOUT_MASTER } from './symptoms';
 
@@ -43,6 +43,8 @@ function loginProblem(replica: NodeSnapshot, master: NodeSnapshot): string | und
 
 export const failoverLogin: Rule = {
   id: 'failover-login',
+  needs: ['config'],
+  uses: ['container', 'log'],
   summary: 'After a failover, a node could not log in to the new master',
   severities: ['warning', 'info'],
   repairs: ['setMasterPassword'],
@@ -71,8 +73,8 @@ export const failoverLogin: Rule = {
         evidence: failing
           .slice(0, 3)
           .flatMap(({ replica, master, problem, access }) => [
-            evidenceLine(replica, problem),
-            evidenceLine(master, entranceWords(access)),
+            observation(replica, problem),
+            observation(master, entranceWords(access)),
           ]),
         remedy: lacksPassword
           ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
@@ -122,6 +124,7 @@ function blockedForReplicas(snapshot: TopologySnapshot): Blocked[] {
 
 export const blockedCommands: Rule = {
   id: 'blocked-commands',
+  needs: ['acl', 'file', 'config'],
   summary: 'A command that a failover needs is renamed or not permitted',
   severities: ['error'],
   repairs: [],
@@ -174,9 +177,9 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
       nodes: idsOf(nodes),
       evidence: nodes.slice(0, 6).map((node) => {
         const own = listed(blocked.filter((b) => b.node === node).map(({ command }) => command));
-        return evidenceLine(
+        return observation(
           node,
-          about === 'renamed' ? `unknown command: ${own}` : `NOPERM for ${users}: ${own}`,
+          about === 'renamed' ? `does not know ${own}` : `${users} may not run ${own}`,
         );
       }),
       remedy: advise(
@@ -196,6 +199,7 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
 
 export const noReplica: Rule = {
   id: 'no-replica',
+  needs: [],
   summary: 'Sentinels monitor a master that has no replica',
   severities: ['warning', 'info'],
   repairs: [],
@@ -221,6 +225,7 @@ export const noReplica: Rule = {
 
 export const failoverDisabled: Rule = {
   id: 'failover-disabled',
+  needs: ['cluster', 'config'],
   summary: 'All replicas of a cluster master are configured never to take over',
   severities: ['warning'],
   repairs: ['setConfig'],
@@ -253,6 +258,7 @@ export const failoverDisabled: Rule = {
 
 export const tooFewMasters: Rule = {
   id: 'too-few-masters',
+  needs: ['cluster'],
   summary: 'A cluster has replicas, but too few masters to elect one',
   severities: ['warning', 'info'],
   repairs: [],

@@ -12,6 +12,7 @@ import { idsOf, type Match, type Rule, someNames } from './rule';
 /** A machine of a Swarm that does not respond. */
 export const machineAway: Rule = {
   id: 'machine-away',
+  needs: ['container'],
   summary: 'A machine of a Swarm is not responding',
   severities: ['warning'],
   repairs: [],
@@ -44,6 +45,7 @@ export const machineAway: Rule = {
 /** A machine of a Swarm that was switched off is back, but containers do not start by themselves. */
 export const machineStopped: Rule = {
   id: 'machine-stopped',
+  needs: ['container'],
   summary: 'All nodes on a machine of a Swarm are stopped',
   severities: ['info'],
   repairs: ['startNodes'],
@@ -73,6 +75,7 @@ const LEAST_VOTERS = 3;
 /** A machine of a Swarm without which the others could not go on. */
 export const vitalMachine: Rule = {
   id: 'vital-machine',
+  needs: ['container'],
   summary: 'If one machine of a Swarm fails, the others cannot take over',
   severities: ['warning'],
   repairs: ['spreadMasters'],

@@ -3,7 +3,8 @@ import { advise, repairWith } from '../repair/repair';
 import type { MissingParts } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
 import { userAction } from '../user-actions';
-import { evidenceLine, type Rule, someNames } from './rule';
+import { observation, type Rule, someNames } from './rule';
+import type { RuleId } from './rule-id';
 
 /** What a topology has lost, in one sentence. */
 export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
@@ -21,7 +22,7 @@ export function describeMissing(name: string, { nodes, network, holder }: Missin
 }
 
 /** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
-const WITHOUT_A_NODE = [
+const WITHOUT_A_NODE: readonly RuleId[] = [
   'no-master',
   'owner-away',
   'lost-majority',
@@ -48,6 +49,7 @@ const WITHOUT_A_NODE = [
 
 const partsRemoved: Rule = {
   id: 'parts-removed',
+  needs: ['container'],
   summary: 'Containers or the network were removed, but the volumes are still there',
   severities: ['error', 'warning'],
   repairs: ['rebuild'],
@@ -67,9 +69,9 @@ const partsRemoved: Rule = {
         nodes: [],
         evidence: missing.nodes
           .slice(0, 6)
-          .map((node) => evidenceLine(node, `volume ${node.remains.volumeName}`)),
+          .map((node) => observation(node, `volume ${node.remains.volumeName}`)),
         remedy: repairWith({ kind: 'rebuild' }),
-        explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? ['cut-off', 'exited'] : [])] }],
+        explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
       },
     ];
   },
@@ -77,6 +79,7 @@ const partsRemoved: Rule = {
 
 const unfinishedRestore: Rule = {
   id: 'unfinished-restore',
+  needs: ['container'],
   summary: 'A restore or an import was interrupted, so the data may be incomplete',
   severities: ['error'],
   repairs: [],

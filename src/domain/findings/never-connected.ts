@@ -10,23 +10,27 @@ import { areApart, commonNetwork, networkWords } from './containers';
 import {
   evidenceLine,
   idsOf,
+  linkFields,
   type Match,
   mastersIn,
+  observation,
   type Rule,
   replicasIn,
   sentinelsIn,
   someNames,
 } from './rule';
+import type { RuleId } from './rule-id';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 const clusterNeverCreated: Rule = {
   id: 'cluster-never-created',
+  needs: ['cluster'],
   summary: 'Cluster nodes were started, but never joined to form a cluster',
   severities: ['error'],
   repairs: ['createCluster'],
   afterMs: 5000,
   find: (snapshot) => {
-    if (snapshot.origin !== 'discovered' || snapshot.nodes.length < 2) return [];
+    if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
     const nodes = clusteredIn(snapshot);
     if (!isNeverCreated(nodes)) return [];
     return [
@@ -56,10 +60,10 @@ const clusterNeverCreated: Rule = {
 };
 
 /** What follows when sentinels do not know each other. */
-const NO_MAJORITY: readonly string[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
+const NO_MAJORITY: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
 
 /** Sentinels find replicas and each other through the master. */
-const MASTER_NOT_REACHED: readonly string[] = [
+const MASTER_NOT_REACHED: readonly RuleId[] = [
   ...NO_MAJORITY,
   'ghost-failover',
   'masters-differ',
@@ -90,6 +94,7 @@ const isOwnContainer = (
 
 const sentinelWrongAddress: Rule = {
   id: 'sentinel-wrong-address',
+  needs: ['container'],
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -98,7 +103,7 @@ const sentinelWrongAddress: Rule = {
     const master = onlyMaster(snapshot);
     const lost = unconnectedSentinels(snapshot).filter(({ node, view }) => {
       const there = nodeAt(snapshot, view.masterIp, view.masterPort);
-      if ((there && there.container !== undefined) || view.failoverState) return false;
+      if (there?.container || view.failoverState) return false;
       return master !== undefined || (!view.masterRunId && isOwnContainer(view.masterIp, node, master));
     });
     const [first] = lost;
@@ -147,6 +152,7 @@ function wrongAddress({ node, view }: MonitoringSentinel, master: NodeSnapshot |
 
 const sentinelOtherNetwork: Rule = {
   id: 'sentinel-other-network',
+  needs: ['container'],
   summary: 'Sentinels share no network with their master',
   severities: ['error'],
   repairs: ['joinNetwork'],
@@ -163,7 +169,7 @@ const sentinelOtherNetwork: Rule = {
         what: text('Sentinels share no network with the master {0}: {1}', master.name, someNames(apart)),
         why: text('They find replicas and each other only through the master, so there will be no failover.'),
         nodes: idsOf(apart),
-        evidence: [master, ...apart].map((node) => evidenceLine(node, networkWords(node))),
+        evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
         remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
         explains: [{ rules: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'] }],
       },
@@ -173,6 +179,7 @@ const sentinelOtherNetwork: Rule = {
 
 const sameSentinelId: Rule = {
   id: 'same-sentinel-id',
+  needs: [],
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
   repairs: ['renewSentinelIds'],
@@ -191,7 +198,7 @@ const sameSentinelId: Rule = {
           ),
           why: text('Each takes the others’ messages for its own, so together they have only one vote.'),
           nodes: idsOf(nodes),
-          evidence: nodes.map((node) => evidenceLine(node, `sentinel myid ${id}`)),
+          evidence: nodes.map((node) => evidenceLine(node, id)),
           remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
           explains: [{ rules: NO_MAJORITY }],
         },
@@ -202,6 +209,7 @@ const sameSentinelId: Rule = {
 
 const sentinelsApart: Rule = {
   id: 'sentinels-apart',
+  needs: [],
   summary: 'Sentinels monitor the same master, but have not found each other',
   severities: ['error'],
   repairs: [],
@@ -240,13 +248,15 @@ const sentinelsApart: Rule = {
 /** With its own port, the replica replicates itself, which `link-to-itself` reports. */
 const linkToLoopback: Rule = {
   id: 'link-to-loopback',
+  needs: ['container'],
   summary: 'A replica looks for its master at 127.0.0.1, which is its own container',
   severities: ['error'],
   repairs: ['repoint'],
   afterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape === 'cluster') return [];
-    return replicasIn(snapshot).flatMap(({ node, facts: { link, masterHost, masterPort } }): Match[] => {
+    return replicasIn(snapshot).flatMap(({ node, facts }): Match[] => {
+      const { link, masterHost, masterPort } = facts;
       const master =
         onlyMaster(snapshot) ??
         (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
@@ -275,7 +285,7 @@ const linkToLoopback: Rule = {
             addressOf(master) ?? '?',
           ),
           nodes: [node.id],
-          evidence: [evidenceLine(node, `master ${address}, master_link_status:${link}`)],
+          evidence: [evidenceLine(node, linkFields(facts))],
           remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
           explains: [
             {

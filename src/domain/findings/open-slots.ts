@@ -1,8 +1,17 @@
+import { hearsayOf } from '../hearsay';
 import { repairWith } from '../repair/repair';
 import { formatSlots, rangesWhere } from '../slots/slot-ranges';
+import type { TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { type ClusterMember, claimedAt, membersIn, slotClaims } from './cluster-views';
-import { type EvidenceLine, evidenceLine, type FindingSeverity, type Match, type Rule } from './rule';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  type FindingSeverity,
+  type Match,
+  observation,
+  type Rule,
+} from './rule';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
@@ -10,6 +19,7 @@ import { type EvidenceLine, evidenceLine, type FindingSeverity, type Match, type
  */
 export const openSlotsRule: Rule = {
   id: 'open-slots',
+  needs: ['cluster'],
   summary: 'A slot migration was started but not completed',
   severities: ['error', 'warning'],
   repairs: ['closeSlots'],
@@ -22,20 +32,22 @@ export const openSlotsRule: Rule = {
       const key = [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' ');
       alike.set(key, [...(alike.get(key) ?? []), open]);
     }
-    return [...alike.values()].map(finding);
+    return [...alike.values()].map((open) => finding(open, snapshot));
   },
 };
 
-function finding(alike: readonly OpenedSlot[]): Match {
+function finding(alike: readonly OpenedSlot[], snapshot: TopologySnapshot): Match {
   const [first] = alike as readonly [OpenedSlot];
   const slots = alike.map((o) => o.slot);
   const ranges = formatSlots(rangesWhere((s) => slots.includes(s)));
   const who = [...new Set([...first.migrating, ...first.importing])];
   const { what, severity } = wordsFor(first, ranges);
+  const peerId = who[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
+  const unasked = snapshot.nodes.find((node) => peerId && hearsayOf(node, snapshot)?.id === peerId);
   return {
     about: `${wayOpen(first)} ${ranges}`,
     severity,
-    what,
+    what: unasked ? text('Slots {0} are open between {1} and {2}', ranges, names(who), unasked.name) : what,
     why: text('Multi-key commands on such a slot are rejected, and it cannot be moved again.'),
     nodes: who.map((m) => m.node.id),
     evidence: alike.slice(0, 2).flatMap((open) => who.flatMap((m) => lines(m, open))),
@@ -46,12 +58,10 @@ function finding(alike: readonly OpenedSlot[]): Match {
 function lines({ node, view }: ClusterMember, { slot }: OpenedSlot): EvidenceLine[] {
   const keys = node.evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
   const marks = view.open.filter((o) => o.slot === slot);
-  return marks.map(({ kind, peerId }) =>
-    evidenceLine(
-      node,
-      `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}]${keys === undefined ? '' : ` COUNTKEYSINSLOT: ${keys}`}`,
-    ),
-  );
+  return marks.flatMap(({ kind, peerId }) => [
+    evidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
+    ...(keys === undefined ? [] : [observation(node, `keys in slot ${slot}: ${keys}`)]),
+  ]);
 }
 
 /** A slot that is open on at least one node. */

@@ -1,11 +1,10 @@
 import { isLoopback } from '../addresses';
-import { entranceWords } from '../evidence';
 import { clientRefusal } from '../refusals';
 import { advise } from '../repair/repair';
 import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 import { networksOf } from './containers';
-import { type EvidenceLine, evidenceLine, idsOf, type Rule, someNames } from './rule';
+import { type EvidenceLine, evidenceLine, idsOf, observation, type Rule, someNames } from './rule';
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from './symptoms';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
@@ -18,6 +17,7 @@ const NEARLY_ALL = 0.9;
 
 export const tooManyClients: Rule = {
   id: 'too-many-clients',
+  needs: [],
   summary: 'A server has reached maxclients, or is close to it',
   severities: ['error', 'warning'],
   repairs: [],
@@ -39,9 +39,7 @@ export const tooManyClients: Rule = {
           'At the limit, it keeps serving connected clients, but no client, replica or sentinel can connect.',
         ),
         nodes: [node.id],
-        evidence: isRefused
-          ? replyOf(node)
-          : [evidenceLine(node, `${used} connections, maxclients ${limit}`)],
+        evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
         remedy: advise(
           text(
             'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
@@ -57,6 +55,7 @@ export const tooManyClients: Rule = {
 
 export const busyScript: Rule = {
   id: 'busy-script',
+  needs: [],
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
   repairs: [],
@@ -81,6 +80,7 @@ export const busyScript: Rule = {
 
 export const loading: Rule = {
   id: 'loading',
+  needs: [],
   summary: 'A server is still loading its data',
   severities: ['warning'],
   repairs: [],
@@ -122,6 +122,7 @@ const bindsLoopback = ({ evidence }: NodeSnapshot): boolean =>
 
 export const loopbackOnly: Rule = {
   id: 'loopback-only',
+  needs: ['container', 'config'],
   summary: 'A server listens only on the loopback address of its container',
   severities: ['error'],
   repairs: [],
@@ -160,6 +161,8 @@ function isProtected({ answer, evidence }: NodeSnapshot): boolean {
 
 export const protectedMode: Rule = {
   id: 'protected-mode',
+  needs: ['container', 'config'],
+  uses: ['acl'],
   summary: 'A server in protected mode rejects everything outside its container',
   severities: ['error'],
   repairs: [],
@@ -167,14 +170,19 @@ export const protectedMode: Rule = {
   find: (snapshot) => {
     const nodes = snapshot.nodes.filter((node) => isProtected(node) && isReachedFromOutside(node));
     if (nodes.length === 0) return [];
-    const words = `protected-mode yes; ${entranceWords({ unnamed: 'open', users: undefined })}`;
+
     return [
       {
         about: idsOf(nodes).join(' '),
         what: text('Protected mode rejects connections to {0}', someNames(nodes)),
         why: text('Without a password, protected mode accepts only clients from the same container.'),
         nodes: idsOf(nodes),
-        evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, words)),
+        evidence: nodes
+          .slice(0, 6)
+          .flatMap((node) => [
+            evidenceLine(node, 'protected-mode yes'),
+            observation(node, 'requirepass is not set'),
+          ]),
         remedy: advise(text('Set a password on all nodes, or “protected-mode no”.')),
         explains: symptomsOfRefusal(nodes, snapshot),
       },
@@ -184,6 +192,7 @@ export const protectedMode: Rule = {
 
 export const noHostname: Rule = {
   id: 'no-hostname',
+  needs: ['cluster', 'config'],
   summary: 'A cluster redirects clients by host name, but a node announces none',
   severities: ['error'],
   repairs: [],

@@ -1,11 +1,10 @@
 import { WRITE_COMMANDS } from '../evidence';
-import { formatBytes } from '../format';
 import { DISK_MESSAGES, meaningOf } from '../logs/known-messages';
 import { saveErrorLine } from '../logs/log-causes';
 import { memoryPressure } from '../refusals';
 import { advise } from '../repair/repair';
 import { text } from '../text';
-import { evidenceLine, mastersIn, type Rule } from './rule';
+import { evidenceLine, mastersIn, observation, type Rule } from './rule';
 import { symptomsOfRefusal } from './symptoms';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
@@ -13,6 +12,8 @@ import { symptomsOfRefusal } from './symptoms';
 
 export const cannotSave: Rule = {
   id: 'cannot-save',
+  needs: [],
+  uses: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
   repairs: [],
@@ -58,6 +59,8 @@ const NEARLY_FULL = 0.9;
 
 export const memoryFull: Rule = {
   id: 'memory-full',
+  needs: [],
+  uses: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
   repairs: [],
@@ -79,10 +82,7 @@ export const memoryFull: Rule = {
         ),
         nodes: [node.id],
         evidence: [
-          evidenceLine(
-            node,
-            `used_memory ${formatBytes(server.usedMemory)}, maxmemory ${formatBytes(server.maxMemory)}`,
-          ),
+          evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
           ...(policy === undefined ? [] : [evidenceLine(node, `maxmemory-policy ${policy}`)]),
         ],
         remedy: advise(
@@ -94,6 +94,7 @@ export const memoryFull: Rule = {
 
 export const writesPaused: Rule = {
   id: 'writes-paused',
+  needs: ['pause'],
   summary: 'A master has paused all writes',
   severities: ['error'],
   repairs: [],
@@ -102,7 +103,7 @@ export const writesPaused: Rule = {
   settleMs: 3000,
   find: (snapshot) =>
     mastersIn(snapshot)
-      .filter(({ node }) => node.evidence?.writesPaused)
+      .filter(({ node }) => node.evidence?.writesPaused === true)
       .map(({ node }) => ({
         about: node.id,
         what: text('{0} has paused all writes', node.name),
@@ -110,7 +111,7 @@ export const writesPaused: Rule = {
           'Clients that write get no reply. CLIENT PAUSE does this, as does a failover or shutdown that waits for a replica.',
         ),
         nodes: [node.id],
-        evidence: [evidenceLine(node, 'PING: PONG; PFCOUNT: no reply')],
+        evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
         remedy: advise(text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.')),
         // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
         explains: symptomsOfRefusal([node], snapshot),
@@ -119,6 +120,7 @@ export const writesPaused: Rule = {
 
 export const writesDenied: Rule = {
   id: 'writes-denied',
+  needs: ['acl'],
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
   repairs: [],
@@ -135,9 +137,7 @@ export const writesDenied: Rule = {
         what: text('No user is allowed to write to {0}', node.name),
         why: text('Its ACL makes writes fail with NOPERM.'),
         nodes: [node.id],
-        evidence: readers
-          .slice(0, 6)
-          .map(({ user }) => evidenceLine(node, `ACL DRYRUN ${user} SET: no permission`)),
+        evidence: readers.slice(0, 6).map(({ user }) => observation(node, `${user} may not run SET`)),
         remedy: advise(text('Give your application’s user +@write.')),
       };
     }),

@@ -11,6 +11,7 @@ import { symptomsOfLostReplica } from './symptoms';
 
 export const replicaBehind: Rule = {
   id: 'replica-behind',
+  needs: [],
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
   repairs: [],
@@ -53,6 +54,8 @@ function overflowsOf({ evidence }: NodeSnapshot): readonly LogEntry[] {
 /** A master that keeps starting full syncs, according to its counters or its log. */
 export const syncLoop: Rule = {
   id: 'sync-loop',
+  needs: [],
+  uses: ['config', 'log'],
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
   repairs: ['enlargeReplicaBuffer'],
@@ -91,7 +94,9 @@ export const syncLoop: Rule = {
         nodes: [node.id],
         evidence: [
           evidenceLine(node, `sync_full:${counters.fullSyncs}`),
-          evidenceLine(node, `client-output-buffer-limit slave ${config?.replicaBufferLimit ?? '?'}`),
+          ...(config
+            ? [evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`)]
+            : []),
           ...(last ? [evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, ''))] : []),
         ],
         remedy: isRuledOut

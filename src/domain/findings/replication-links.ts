@@ -5,9 +5,17 @@ import { latestEntries, unresolvedNames } from '../logs/log-causes';
 import { advise, type Remedy, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { isAt, masterOf, nodeAt, observedRole } from '../topology';
+import { isAt, isMasterElsewhere, masterOf, nodeAt, observedRole } from '../topology';
 import { areApart, commonNetwork, networksOf } from './containers';
-import { type EvidenceLine, evidenceLine, type ReplicaNode, type Rule, replicasIn } from './rule';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  linkFields,
+  observation,
+  type ReplicaNode,
+  type Rule,
+  replicasIn,
+} from './rule';
 import { symptomsOfLostReplica } from './symptoms';
 
 type LinkCause =
@@ -134,10 +142,10 @@ function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
 }
 
 /** What a replica reports about its broken link. */
-function linkEvidence({ node, address, facts, master, cause }: BrokenLink): EvidenceLine[] {
+function linkEvidence({ node, facts, master, cause }: BrokenLink): EvidenceLine[] {
   const seconds =
     facts.linkDownSeconds === undefined ? '' : `, master_link_down_since_seconds:${facts.linkDownSeconds}`;
-  const state = evidenceLine(node, `master ${address}, master_link_status:down${seconds}`);
+  const state = evidenceLine(node, `${linkFields(facts)}${seconds}`);
   const log = node.evidence?.linkError;
   const login = cause === 'noPassword' || cause === 'wrongPassword' ? loginEvidence(node, master) : [];
   const rejectsReads = node.evidence?.settings?.['replica-serve-stale-data'] === 'no';
@@ -151,7 +159,9 @@ function linkEvidence({ node, address, facts, master, cause }: BrokenLink): Evid
     ...(log === undefined ? [] : [evidenceLine(node, log)]),
     ...login,
     ...(master && peerError ? [evidenceLine(master, peerError.message)] : []),
-    ...(rejectsReads ? [evidenceLine(node, 'replica-serve-stale-data no: reads fail with MASTERDOWN')] : []),
+    ...(rejectsReads
+      ? [evidenceLine(node, 'replica-serve-stale-data no'), observation(node, 'reads fail with MASTERDOWN')]
+      : []),
   ];
 }
 
@@ -162,18 +172,20 @@ function loginEvidence(node: NodeSnapshot, master: NodeSnapshot | undefined): Ev
   const login = config?.masterLogin;
   const user = login?.user === undefined ? 'no masteruser' : `masteruser ${login.user}`;
   return [
-    ...(config ? [evidenceLine(node, login ? `masterauth is set, ${user}` : 'masterauth is not set')] : []),
-    ...(master && access ? [evidenceLine(master, entranceWords(access))] : []),
+    ...(config ? [observation(node, login ? `masterauth is set, ${user}` : 'masterauth is not set')] : []),
+    ...(master && access ? [observation(master, entranceWords(access))] : []),
   ];
 }
 
 /** The only node that answers as master; undefined if there is none or several. */
-export function onlyMaster({ nodes }: TopologySnapshot): NodeSnapshot | undefined {
+export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  const { nodes } = snapshot;
+  if (nodes.some((node) => isMasterElsewhere(node, snapshot))) return undefined;
   const [master, ...more] = nodes.filter((n) => observedRole(n) === 'master');
   return more.length === 0 ? master : undefined;
 }
 
-interface LinkRule extends Pick<Rule, 'id' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'uses' | 'summary' | 'repairs' | 'settleMs'> {
   readonly what: (link: BrokenLink) => Text;
   readonly why: Text;
   readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Remedy;
@@ -197,8 +209,10 @@ function linkRule(cause: LinkCause, { what, why, remedy, ...rule }: LinkRule): R
           remedy: remedy(link, onlyMaster(snapshot)),
           explains: [
             ...symptomsOfLostReplica(link.node, snapshot),
-            ...(link.facts.priority === 0 ? [] : [{ rules: ['no-candidate'] }]),
-            ...(cause === 'syncFails' && link.master ? [{ rules: ['sync-loop'], on: [link.master.id] }] : []),
+            ...(link.facts.priority === 0 ? [] : [{ rules: ['no-candidate'] as const }]),
+            ...(cause === 'syncFails' && link.master
+              ? [{ rules: ['sync-loop'] as const, on: [link.master.id] }]
+              : []),
           ],
         })),
   };
@@ -212,6 +226,8 @@ const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefin
 
 export const linkOtherNetwork = linkRule('otherNetwork', {
   id: 'link-other-network',
+  needs: ['container'],
+  uses: ['config', 'log'],
   summary: 'A replica shares no network with its master',
   repairs: ['joinNetwork'],
   what: ({ node, address }) => text('{0} shares no network with its master {1}', node.name, address),
@@ -228,6 +244,8 @@ export const linkOtherNetwork = linkRule('otherNetwork', {
 
 export const linkProtectedMode = linkRule('protectedMode', {
   id: 'link-protected-mode',
+  needs: ['log'],
+  uses: ['container', 'config'],
   summary: 'A master in protected mode rejects its replica',
   repairs: [],
   what: ({ node, address }) =>
@@ -238,6 +256,8 @@ export const linkProtectedMode = linkRule('protectedMode', {
 
 export const linkRefused = linkRule('refused', {
   id: 'link-refused',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: ({ node, address, facts: { masterHost } }) => {
@@ -251,6 +271,8 @@ export const linkRefused = linkRule('refused', {
 
 export const linkRing = linkRule('ring', {
   id: 'link-ring',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'Replicas replicate each other',
   repairs: ['repoint', 'takeOver'],
   what: ({ node, address }) => text('{0} replicates {1}, which in turn replicates it', node.name, address),
@@ -262,6 +284,8 @@ export const linkRing = linkRule('ring', {
 
 export const linkToItself = linkRule('itself', {
   id: 'link-to-itself',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'A replica is configured to replicate itself',
   repairs: ['repoint'],
   what: ({ node, address }) => text('{0} is configured to replicate itself ({1})', node.name, address),
@@ -271,6 +295,8 @@ export const linkToItself = linkRule('itself', {
 
 export const linkUnexplained = linkRule('unexplained', {
   id: 'link-unexplained',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'A replica is not connected to its master, although the master responds',
   repairs: [],
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
@@ -290,6 +316,8 @@ export const linkUnexplained = linkRule('unexplained', {
 
 export const syncFails = linkRule('syncFails', {
   id: 'sync-fails',
+  needs: ['config', 'log'],
+  uses: ['container'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
   repairs: [],
   what: (link) =>
@@ -304,6 +332,8 @@ export const syncFails = linkRule('syncFails', {
 
 export const linkWithoutPassword = linkRule('noPassword', {
   id: 'link-without-password',
+  needs: ['config'],
+  uses: ['container', 'log'],
   summary: 'A replica sends no password, but its master requires one',
   repairs: ['setMasterPassword'],
   what: ({ node, address }) =>
@@ -314,6 +344,8 @@ export const linkWithoutPassword = linkRule('noPassword', {
 
 export const linkWrongPassword = linkRule('wrongPassword', {
   id: 'link-wrong-password',
+  needs: ['config'],
+  uses: ['container', 'log'],
   summary: 'A master rejects the user or password of its replica',
   repairs: ['setMasterPassword'],
   what: ({ node, address }) =>
@@ -324,6 +356,8 @@ export const linkWrongPassword = linkRule('wrongPassword', {
 
 export const linkWrongPort = linkRule('wrongPort', {
   id: 'link-wrong-port',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'A replica looks for its master at the wrong port',
   repairs: ['repoint'],
   what: ({ node, address }) =>

@@ -12,8 +12,10 @@ import { brokenLinks, onlyMaster } from './replication-links';
 import {
   evidenceLine,
   idsOf,
+  linkFields,
   mastersIn,
   namesOf,
+  observation,
   type Rule,
   replicasIn,
   sentinelsIn,
@@ -22,6 +24,8 @@ import {
 
 export const chainedReplica: Rule = {
   id: 'chained-replica',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'A replica replicates another replica',
   severities: ['warning'],
   repairs: ['repoint'],
@@ -40,10 +44,7 @@ export const chainedReplica: Rule = {
             'It lags further behind, stops receiving updates when the replica in between fails, and is unknown to the sentinels.',
           ),
           nodes: [node.id],
-          evidence: [
-            evidenceLine(node, `master ${facts.masterHost}:${facts.masterPort}`),
-            evidenceLine(above, 'role:slave'),
-          ],
+          evidence: [evidenceLine(node, linkFields(facts)), evidenceLine(above, 'role:slave')],
           remedy: only
             ? repairWith({ kind: 'repoint', replicas: [node.id], master: only.id })
             : advise(text('First decide which node should be the master.')),
@@ -56,6 +57,7 @@ export const chainedReplica: Rule = {
 /** Containers with the same image name that was pulled at different times, so that for example `latest` differs. */
 export const differingImages: Rule = {
   id: 'differing-images',
+  needs: ['container'],
   summary: 'The same image name stands for different images',
   severities: ['warning'],
   repairs: [],
@@ -76,7 +78,7 @@ export const differingImages: Rule = {
           why: text('The image name now refers to a different image, so the nodes run different versions.'),
           nodes: same.map((n) => n.id),
           evidence: same.map((n) =>
-            evidenceLine(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
+            observation(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
           ),
           remedy: advise(text('Use a tag with a specific version, and recreate the older containers.')),
         },
@@ -88,6 +90,7 @@ export const differingImages: Rule = {
 /** A master without persistence that the engine restarts automatically: it comes back empty. */
 export const forgetfulMaster: Rule = {
   id: 'forgetful-master',
+  needs: ['container', 'config'],
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
   repairs: ['enablePersistence'],
@@ -108,7 +111,7 @@ export const forgetfulMaster: Rule = {
           nodes: [node.id],
           evidence: [
             evidenceLine(node, 'save "", appendonly no'),
-            evidenceLine(node, `restart policy: ${container.restartPolicy}`),
+            observation(node, `restart policy: ${container.restartPolicy}`),
           ],
           remedy: repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
         },
@@ -119,6 +122,7 @@ export const forgetfulMaster: Rule = {
 /** A master whose append-only file was turned on or off with CONFIG SET only. */
 export const outdatedAtStart: Rule = {
   id: 'outdated-at-start',
+  needs: ['container'],
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
   repairs: ['enablePersistence'],
@@ -141,7 +145,7 @@ export const outdatedAtStart: Rule = {
           nodes: [node.id],
           evidence: [
             evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
-            evidenceLine(node, `appendonly ${isOn ? 'no' : 'yes'}`),
+            observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
           ],
           remedy: isOn
             ? advise(text('Save the setting in its configuration file: CONFIG REWRITE.'))
@@ -153,6 +157,7 @@ export const outdatedAtStart: Rule = {
 
 export const mixedVersions: Rule = {
   id: 'mixed-versions',
+  needs: [],
   summary: 'Nodes run different versions',
   severities: ['warning'],
   repairs: [],
@@ -169,7 +174,7 @@ export const mixedVersions: Rule = {
         what: text('Nodes run different versions: {0}', versions.join(', ')),
         why: text('A replica that is older than its master may not understand the replication stream.'),
         nodes: told.map((v) => v.node.id),
-        evidence: told.map(({ node, version }) => evidenceLine(node, version)),
+        evidence: told.map(({ node, version }) => observation(node, version)),
         remedy: advise(text('Upgrade all nodes to the same version, replicas first.')),
       },
     ];
@@ -182,6 +187,8 @@ const versionOf = ({ product, version }: Server): string => `${product} ${versio
 
 export const demotedMaster: Rule = {
   id: 'demoted-master',
+  needs: ['container'],
+  uses: ['config', 'log'],
   summary: 'A master was made a replica of an unknown server while it was running',
   severities: ['error'],
   repairs: ['takeOver'],
@@ -203,7 +210,10 @@ export const demotedMaster: Rule = {
           'Writes fail with READONLY. If you did not send REPLICAOF, strangers can reach its port: close it, and set a password.',
         ),
         nodes: [node.id],
-        evidence: [evidenceLine(node, `role:slave, master ${address}; no replicaof in its command or file`)],
+        evidence: [
+          evidenceLine(node, linkFields(facts)),
+          observation(node, 'no replicaof in its command or file'),
+        ],
         remedy: repairWith({ kind: 'takeOver', replicas: [node.id] }),
         explains: [{ rules: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'] }],
       };
@@ -214,6 +224,8 @@ export const demotedMaster: Rule = {
 /** No node answers as master, and sentinels, if any, have not promoted one either. */
 export const noMaster: Rule = {
   id: 'no-master',
+  needs: [],
+  uses: ['container', 'config', 'log'],
   summary: 'No master is responding',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
@@ -235,12 +247,7 @@ export const noMaster: Rule = {
         what: text('No master is responding'),
         why: text('Writes are not possible.'),
         nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
-        evidence: replicas.map(({ node, facts }) =>
-          evidenceLine(
-            node,
-            `role:slave, master ${facts.masterHost}:${facts.masterPort}, master_link_status:${facts.link}`,
-          ),
-        ),
+        evidence: replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
         remedy: remedyFor(snapshot, data),
         explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
       },
@@ -267,6 +274,8 @@ const MB = 1024 * 1024;
 /** A backlog that fills within seconds at the write rate of the last minute. */
 export const smallBacklog: Rule = {
   id: 'small-backlog',
+  needs: [],
+  uses: ['container'],
   summary: 'The replication backlog holds only a few seconds of writes',
   severities: ['info'],
   repairs: ['enlargeBacklog'],
@@ -292,7 +301,7 @@ export const smallBacklog: Rule = {
           nodes: [node.id],
           evidence: [
             evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
-            evidenceLine(node, `master_repl_offset: +${Math.round(rate)}/s`),
+            observation(node, `${Math.round(rate)} bytes of writes a second`),
           ],
           remedy: largerBacklog(node, rate),
         },
@@ -335,6 +344,7 @@ function rateOf({ evidence }: NodeSnapshot): number {
 /** A master that refuses writes because it has fewer up-to-date replicas than min-replicas-to-write requires. */
 export const tooFewGoodReplicas: Rule = {
   id: 'too-few-good-replicas',
+  needs: ['config'],
   summary: 'A master rejects writes because too few replicas are up to date',
   severities: ['error'],
   repairs: [],
@@ -363,7 +373,7 @@ export const tooFewGoodReplicas: Rule = {
               node,
               `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
             ),
-            evidenceLine(node, `min_slaves_good_slaves:${good}`),
+            observation(node, `replicas that are online and within the lag: ${good}`),
           ],
           remedy: advise(text('Restore the missing replicas, or lower min-replicas-to-write.')),
         },
@@ -381,6 +391,8 @@ function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
 
 export const twoMasters: Rule = {
   id: 'two-masters',
+  needs: [],
+  uses: ['container', 'config'],
   summary: 'Several nodes claim to be master',
   severities: ['error'],
   repairs: ['repoint'],
@@ -443,6 +455,7 @@ const LARGE = 0.1;
 /** Nodes without a memory limit that together could exhaust the machine's memory. */
 export const unlimitedMemory: Rule = {
   id: 'unlimited-memory',
+  needs: ['container'],
   summary: 'Large nodes share a host without a memory limit',
   severities: ['info'],
   repairs: [],
@@ -470,10 +483,7 @@ export const unlimitedMemory: Rule = {
         ),
         nodes: free.map((f) => f.node.id),
         evidence: free.map(({ node, usedMemory, machine }) =>
-          evidenceLine(
-            node,
-            `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`,
-          ),
+          observation(node, `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`),
         ),
         remedy: advise(text('Set maxmemory and an eviction policy.')),
       },
@@ -483,6 +493,7 @@ export const unlimitedMemory: Rule = {
 
 export const writableReplica: Rule = {
   id: 'writable-replica',
+  needs: [],
   summary: 'A replica accepts writes',
   severities: ['warning'],
   repairs: ['makeReadOnly'],

@@ -11,10 +11,11 @@ import type {
 import { type Text, text } from '../text';
 import { type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
+import type { RuleId } from './rule-id';
 
 export type FindingSeverity = 'error' | 'warning' | 'info';
 
-/** A quote from a node, such as a field of a reply or a log line. Never translated. */
+/** What a server or its engine said or, in parentheses, what we observed. Never translated. */
 export interface EvidenceLine {
   readonly node: string;
   readonly words: string;
@@ -22,7 +23,7 @@ export interface EvidenceLine {
 
 /** Findings of other rules that follow from a problem. */
 export interface Symptoms {
-  readonly rules: readonly string[];
+  readonly rules: readonly RuleId[];
   /** Node ids. If given, only findings that concern no other nodes are meant. */
   readonly on?: readonly string[];
 }
@@ -56,10 +57,28 @@ export interface Finding extends Match {
   readonly since: number;
   /** The id of the finding that explains this one. That finding has no cause itself. */
   readonly causedBy?: string;
+  /** For servers that are watched by address: the repair as lines for a shell. */
+  readonly commands?: readonly string[];
 }
 
+/** What may be missing although a node responds to INFO (inputs.ts). `everyNode`: none was left unasked. */
+export type Input =
+  | 'container'
+  | 'log'
+  | 'file'
+  | 'config'
+  | 'acl'
+  | 'pause'
+  | 'cluster'
+  | 'quorum'
+  | 'everyNode';
+
 export interface Rule {
-  readonly id: string;
+  readonly id: RuleId;
+  /** Where one of these is missing, the rule counts as not checked. */
+  readonly needs: readonly Input[];
+  /** What it also reads, to name a cause or a repair. */
+  readonly uses?: readonly Input[];
   /** What is wrong, for docs/findings.md. Keep it short: the extension carries it, but shows each match's own words. */
   readonly summary: string;
   /** The severities that a match can have, worst first. */
@@ -74,10 +93,21 @@ export interface Rule {
   readonly find: (snapshot: TopologySnapshot) => readonly Match[];
 }
 
+/** Quotes fields of a reply, or a line of a log or file. `…` marks what is left out. */
 export const evidenceLine = (node: NodeSnapshot, words: string): EvidenceLine => ({
   node: node.name,
   words: maskSecrets(words),
 });
+
+/** What we saw or worked out ourselves. It must not read like a server's reply. */
+export const observation = (node: NodeSnapshot, words: string): EvidenceLine => ({
+  node: node.name,
+  words: `(${maskSecrets(words)})`,
+});
+
+/** The fields of INFO in which a replica names its master. */
+export const linkFields = ({ masterHost, masterPort, link }: ReplicaFacts): string =>
+  `master_host:${masterHost}, master_port:${masterPort}, master_link_status:${link}`;
 
 export const namesOf = (nodes: readonly { readonly name: string }[]): string =>
   nodes.map((n) => n.name).join(', ');

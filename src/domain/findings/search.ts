@@ -2,7 +2,7 @@ import { HOST_NAME } from '../connection-code/connection-info';
 import { advise } from '../repair/repair';
 import { text } from '../text';
 import { selfPeer } from '../topology';
-import { evidenceLine, idsOf, type Rule, someNames } from './rule';
+import { idsOf, observation, type Rule, someNames } from './rule';
 
 export const SEARCH_HANGS = text(
   'Before Redis 8.10, the search module connects to the address that nodes announce to clients. In a container, 127.0.0.1 is the container itself, so FT.CREATE and FT.SEARCH never reply.',
@@ -14,6 +14,7 @@ export const SEARCH_ADVICE = text(
 
 export const searchCutOff: Rule = {
   id: 'search-cut-off',
+  needs: ['cluster', 'container'],
   summary: 'The search module cannot reach the other masters at 127.0.0.1',
   // Most clusters with the module never use it, and “status” must not fail for those.
   severities: ['info'],
@@ -35,7 +36,7 @@ export const searchCutOff: Rule = {
         evidence: nodes.slice(0, 5).map((node) => {
           const { searchVersion, searchMisses = [] } = node.evidence ?? {};
           const missed = searchMisses.map((port) => `${HOST_NAME}:${port}`).join(', ');
-          return evidenceLine(node, `module search ${searchVersion}; nothing listens at ${missed}`);
+          return observation(node, `module search ${searchVersion}; nothing listens at ${missed}`);
         }),
         remedy: advise(SEARCH_ADVICE),
       },

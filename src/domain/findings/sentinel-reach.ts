@@ -1,5 +1,6 @@
 import { isAddress } from '../addresses';
 import { loginFault } from '../evidence';
+import { isDown } from '../hearsay';
 import { UNRESOLVED_NAME } from '../logs/known-messages';
 import { unresolvedNames } from '../logs/log-causes';
 import { advise, type Remedy, repairWith } from '../repair/repair';
@@ -18,7 +19,7 @@ import {
   someNames,
   wakeNodes,
 } from './rule';
-import { idsOfSentinels, isDown, opinionsIn } from './sentinel-views';
+import { idsOfSentinels, opinionsIn } from './sentinel-views';
 import { MISSING_SENTINELS, SENTINELS_WITHOUT_MASTER } from './symptoms';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
@@ -39,6 +40,8 @@ const hasName = (node: NodeSnapshot, name: string): boolean =>
 
 export const unresolvedName: Rule = {
   id: 'unresolved-name',
+  needs: ['log'],
+  uses: ['container'],
   summary: 'Nodes cannot resolve the host name of another node',
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
@@ -70,7 +73,7 @@ export const unresolvedName: Rule = {
         remedy: wakeNodes(named) ?? advise(UNRESOLVED_NAME.advice),
         explains: [
           { rules: ['tilt'], on: idsOf(nodes) },
-          ...(isStuck ? [{ rules: ['no-master'] }, SENTINELS_WITHOUT_MASTER] : []),
+          ...(isStuck ? [{ rules: ['no-master'] as const }, SENTINELS_WITHOUT_MASTER] : []),
         ],
       };
     });
@@ -180,6 +183,8 @@ function matchesOf(
 
 export const sentinelCannotReach: Rule = {
   id: 'sentinel-cannot-reach',
+  needs: [],
+  uses: ['container', 'config', 'acl', 'file'],
   summary: 'Sentinels cannot reach a master or another sentinel that is responding',
   severities: ['warning'],
   repairs: ['joinNetwork'],
@@ -220,6 +225,8 @@ export const sentinelCannotReach: Rule = {
 
 export const unreachableReplica: Rule = {
   id: 'unreachable-replica',
+  needs: [],
+  uses: ['container', 'config', 'acl', 'file'],
   summary: 'Sentinels do not know a replica, or cannot reach it',
   severities: ['warning'],
   repairs: ['joinNetwork'],
@@ -244,7 +251,7 @@ function unusableReplicas(snapshot: TopologySnapshot): Complaint[] {
       if (!isCandidate || !knowsMaster || answer.tilt) return [];
       if (view.replicas.some(({ runId, flags }) => runId === runIdOf(target) && !isDown(flags))) return [];
       const listed = view.replicas.map(({ ip, port, flags }) => `${ip}:${port} ${flags.join(',')}`);
-      return { sentinel, target, words: `SENTINEL REPLICAS: ${listed.join('; ') || '-'}` };
+      return { sentinel, target, words: listed.join('; ') || '(lists no replica)' };
     }),
   );
 }
@@ -254,6 +261,7 @@ const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
 
 export const monitorsReplica: Rule = {
   id: 'monitors-replica',
+  needs: [],
   summary: 'All sentinels take a replica for the master',
   severities: ['error'],
   repairs: ['monitorMaster'],

@@ -12,6 +12,7 @@ import {
   idsOf,
   type Match,
   namesOf,
+  observation,
   type Rule,
   replicasIn,
   sentinelsIn,
@@ -38,6 +39,8 @@ interface Refused {
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
 export const noAuthPass: Rule = {
   id: 'no-auth-pass',
+  needs: ['file', 'config'],
+  uses: ['acl'],
   summary: 'Sentinels cannot log in to the master',
   severities: ['error'],
   repairs: ['setSentinelPassword'],
@@ -95,9 +98,9 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Matc
       ),
       nodes: idsOf(sentinels),
       evidence: [
-        ...(access ? [evidenceLine(first.by, entranceWords(access))] : []),
+        ...(access ? [observation(first.by, entranceWords(access))] : []),
         ...refused.map(({ sentinel: { node, view }, words }) =>
-          evidenceLine(node, `${words}; ${view.flags.join(',')}`),
+          observation(node, `${words}; ${view.flags.join(',')}`),
         ),
       ],
       // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
@@ -117,6 +120,7 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Matc
 /** The sentinels may not promote any replica: all have priority 0 or were disconnected for too long. */
 export const noCandidate: Rule = {
   id: 'no-candidate',
+  needs: ['everyNode'],
   summary: 'No replica is allowed to become master',
   severities: ['warning'],
   repairs: ['allowPromotion', 'repoint'],
@@ -159,6 +163,8 @@ export const noCandidate: Rule = {
 /** Too few sentinels are up to agree on a failover or to authorize one. */
 export const noQuorum: Rule = {
   id: 'no-quorum',
+  needs: ['quorum'],
+  uses: ['container'],
   summary: 'Too few sentinels are available to agree on a failover',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
@@ -192,6 +198,7 @@ const LONGEST_FAILOVER_MS = 3_600_000;
 
 export const oddTimes: Rule = {
   id: 'odd-times',
+  needs: [],
   summary: 'The sentinels’ timeouts are far too short or too long',
   severities: ['warning', 'info'],
   repairs: ['setSentinelTimes'],
@@ -267,6 +274,8 @@ const asksTooMuch = (view: SentinelView): boolean => view.quorum > knownSentinel
 
 export const quorumTooLarge: Rule = {
   id: 'quorum-too-large',
+  needs: [],
+  uses: ['container'],
   summary: 'The quorum is larger than the number of sentinels',
   severities: ['error'],
   repairs: ['setQuorum', 'startNodes', 'unpauseNodes', 'joinNetwork'],
@@ -315,6 +324,8 @@ export const quorumTooLarge: Rule = {
 /** A sentinel that noticed a jump of its clock or was not scheduled for a while. */
 export const tilt: Rule = {
   id: 'tilt',
+  needs: [],
+  uses: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
   repairs: [],
@@ -344,6 +355,7 @@ export const tilt: Rule = {
 /** Fewer than three sentinels: if one of two fails, the other has no majority. */
 export const tooFewSentinels: Rule = {
   id: 'too-few-sentinels',
+  needs: [],
   summary: 'There are fewer than three sentinels',
   severities: ['warning', 'info'],
   repairs: [],
@@ -377,6 +389,8 @@ export const tooFewSentinels: Rule = {
 /** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */
 export const unwritableFile: Rule = {
   id: 'unwritable-file',
+  needs: ['container', 'file'],
+  uses: ['log'],
   summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
   severities: ['error'],
   repairs: ['moveSentinelFile'],
@@ -399,7 +413,7 @@ export const unwritableFile: Rule = {
         ),
         nodes: idsOf(sentinels),
         evidence: stuck.map(({ node, path, mount }) =>
-          evidenceLine(node, `${mount.type} ${mount.source} → ${path}`),
+          observation(node, `${mount.type} ${mount.source} → ${path}`),
         ),
         remedy: repairWith({ kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path }),
         explains: exitsOf(

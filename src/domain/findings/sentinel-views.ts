@@ -1,15 +1,18 @@
 import { isAddress } from '../addresses';
 import type { MonitoredEvidence } from '../evidence';
 import { MASTER_NAME } from '../exercise/progress';
+import { isDown } from '../hearsay';
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { hostOf, isAt, nodeAt, observedRole } from '../topology';
 import {
   evidenceLine,
+  linkFields,
   type Match,
   mastersIn,
   namesOf,
+  observation,
   type Rule,
   replicasIn,
   type SentinelNode,
@@ -33,14 +36,12 @@ export const monitoredIn = ({ evidence, monitors }: NodeSnapshot): readonly Moni
 export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly string[] =>
   sentinels.map((s) => s.node.id);
 
-export const isDown = (flags: readonly string[]): boolean =>
-  flags.some((f) => f === 's_down' || f === 'o_down' || f === 'disconnected');
-
 /** Number of sentinels that this one knows, itself included. */
 export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
 
 export const ghostFailover: Rule = {
   id: 'ghost-failover',
+  needs: [],
   summary: 'Sentinels keep trying to replace a master that is responding',
   severities: ['error'],
   repairs: [],
@@ -75,6 +76,7 @@ export const ghostFailover: Rule = {
 /** A sentinel that monitors nothing, for example after SENTINEL REMOVE. */
 export const idleSentinel: Rule = {
   id: 'idle-sentinel',
+  needs: [],
   summary: 'A sentinel does not monitor any master',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -88,7 +90,7 @@ export const idleSentinel: Rule = {
         what: text('{0} does not monitor any master', node.name),
         why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
         nodes: [node.id],
-        evidence: [evidenceLine(node, 'SENTINEL MASTERS: -')],
+        evidence: [observation(node, 'lists no master')],
         remedy: model
           ? repairWith({ kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName })
           : advise(text('First decide which node should be master, and under which name it is monitored.')),
@@ -98,6 +100,7 @@ export const idleSentinel: Rule = {
 
 export const mastersDiffer: Rule = {
   id: 'masters-differ',
+  needs: [],
   summary: 'Sentinels disagree about the master',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -161,6 +164,7 @@ function astray(
 /** Sentinels that monitor under different names never vote together. */
 export const namesDiffer: Rule = {
   id: 'names-differ',
+  needs: [],
   summary: 'Sentinels monitor the master under different names',
   severities: ['error'],
   repairs: [],
@@ -181,9 +185,7 @@ export const namesDiffer: Rule = {
           'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
         ),
         nodes: told.map((s) => s.node.id),
-        evidence: told.map(({ node, names }) =>
-          evidenceLine(node, `SENTINEL MASTERS: ${names.join(', ') || '-'}`),
-        ),
+        evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
         remedy: advise(text('Choose one name, and use it on every sentinel.')),
         explains: [MISSING_SENTINELS],
       },
@@ -202,7 +204,7 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
       ),
       nodes: [node.id],
-      evidence: [evidenceLine(node, `SENTINEL MASTERS: ${names.join(', ')}`)],
+      evidence: [observation(node, `monitors ${names.join(', ')}`)],
       remedy: advise(
         text('Run “SENTINEL REMOVE {0}” on it, and monitor the master as “{1}”.', name, MASTER_NAME),
       ),
@@ -259,6 +261,7 @@ function stale(
 
 export const staleSentinels: Rule = {
   id: 'stale-sentinels',
+  needs: ['container'],
   summary: 'Sentinels still count a sentinel that no longer exists',
   severities: ['warning'],
   repairs: ['resetSentinels'],
@@ -277,6 +280,7 @@ export const staleSentinels: Rule = {
 
 export const staleReplicas: Rule = {
   id: 'stale-replicas',
+  needs: ['container'],
   summary: 'Sentinels still list a replica that no longer exists',
   severities: ['warning'],
   repairs: ['resetSentinels'],
@@ -296,6 +300,7 @@ export const staleReplicas: Rule = {
  */
 export const twoAddresses: Rule = {
   id: 'two-addresses',
+  needs: [],
   summary: 'Sentinels reach the master at a different address than its replicas',
   severities: ['warning'],
   repairs: [],
@@ -327,7 +332,7 @@ export const twoAddresses: Rule = {
         nodes: [master.node.id, ...idsOfSentinels(opinions)],
         evidence: [
           ...opinions.map(({ node, view }) => evidenceLine(node, `${view.masterName} ${addressIn(view)}`)),
-          ...other.map(({ node }) => evidenceLine(node, `master_host:${replicaSays}`)),
+          ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
         ],
         remedy: advise(
           text('Put sentinels, master and replicas on one network, and use only addresses of that network.'),
@@ -342,6 +347,8 @@ export const twoAddresses: Rule = {
  */
 export const unmonitoredName: Rule = {
   id: 'unmonitored-name',
+  needs: ['file'],
+  uses: ['log'],
   summary: 'A sentinel has settings for a master that it does not monitor',
   severities: ['error', 'warning'],
   repairs: ['moveSentinelFile'],

@@ -36,8 +36,8 @@ export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: Topo
   const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intended !== 'sentinel');
   return [
     { rules: ['no-master', 'owner-away', 'lost-majority'], on: idsOf(nodes) },
-    ...(replicas.length > 0 ? [{ rules: ['no-master', 'unresolved-name'] }] : []),
-    ...(hasReplicas ? [{ rules: ['too-few-good-replicas'] }] : []),
+    ...(replicas.length > 0 ? [{ rules: ['no-master', 'unresolved-name'] as const }] : []),
+    ...(hasReplicas ? [{ rules: ['too-few-good-replicas'] as const }] : []),
     ...(nodes.some((node) => node.intended === 'sentinel') ? [MISSING_SENTINELS] : []),
   ];
 }

@@ -140,5 +140,6 @@ export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts
     offset: number(info, 'slave_repl_offset'),
     readOnly: info.get('slave_read_only') !== '0',
     priority: number(info, 'slave_priority'),
+    ...(info.has('slave0') && { replicas: replicasSeen(info) }),
   };
 }

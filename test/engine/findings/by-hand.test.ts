@@ -56,7 +56,7 @@ test('a file that is mounted by itself cannot be saved', async () => {
   const [found] = await watch.expect(id, ['unwritable-file']);
   expect(found?.nodes).toHaveLength(3);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'moveSentinelFile', path: INSIDE } });
-  expect(found?.evidence[0]?.words).toMatch(/^bind .*sentinel\.conf → /);
+  expect(found?.evidence[0]?.words).toMatch(/^\(bind .*sentinel\.conf → /);
 });
 
 test('a setting for a name that is not monitored is found in the file', async () => {

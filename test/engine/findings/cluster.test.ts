@@ -123,7 +123,7 @@ test('slots that nobody owns, with a key in one, and what full coverage makes of
   expect(unassigned?.what.args).toEqual([5, '5–9']);
   expect(unassigned?.evidence).toContainEqual({
     node: at(0).name,
-    words: `CLUSTER COUNTKEYSINSLOT ${SLOT}: 1`,
+    words: `(keys in slot ${SLOT}: 1)`,
   });
   await setEverywhere('cluster-require-full-coverage', 'no');
   await watch.expect(id, ['unassigned-slots']);

@@ -54,7 +54,7 @@ test('a server that computes without end', async () => {
     // Its share of a core is small while other tests create containers.
     const [found] = await watch.expect(id, ['hanging'], 60_000);
     expect(found?.severity).toBe('error');
-    expect(String(found?.evidence[1]?.words)).toMatch(/^CPU: \d+ % of a core$/);
+    expect(String(found?.evidence[1]?.words)).toMatch(/^\(CPU: \d+ % of a core\)$/);
   } finally {
     await docker('kill', containerOf(two).name);
     await docker('start', containerOf(two).name);

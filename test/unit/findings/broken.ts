@@ -15,9 +15,11 @@ import type {
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { master, observed, replica, sentinel, topology } from '../domain/observed';
+import { undeclaredReads } from './undeclared-reads';
 
-/** The findings in a snapshot, worst first. Asserts that each has a severity and a repair that its rule lists. */
+/** The findings in a snapshot, worst first. Asserts that rules keep to the inputs, severities and repairs that they list. */
 export function findingsOf(t: TopologySnapshot): readonly Finding[] {
+  expect(undeclaredReads(t)).toEqual([]);
   const found = evaluateNow(t, 1000);
   for (const { rule: id, severity, remedy } of found) {
     const rule = ALL_RULES.find((r) => r.id === id);

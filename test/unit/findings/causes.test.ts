@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import { describeTopologyInRow } from '../../../src/domain/describe';
 import { arrangeByCause } from '../../../src/domain/findings/causes';
-import { ALL_RULES, evaluateNow } from '../../../src/domain/findings/evaluate-rules';
+import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { type Finding, findingToRepair, repairableFindings } from '../../../src/domain/findings/rule';
+import type { RuleId } from '../../../src/domain/findings/rule-id';
 import { repairWith } from '../../../src/domain/repair/repair';
 import { render, text } from '../../../src/domain/text';
 import { diagnosedHealth } from '../../../src/domain/topology-health';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';
-import { readText, sourceFiles } from '../manifest/project';
 import { changed, container, replication, stopped, withEvidence } from './broken';
 
 const finding = (id: string, explains: string[] = [], change: Partial<Finding> = {}): Finding => ({
   ...{ id, rule: id, about: '', severity: 'warning', since: 0, nodes: ['n0'], evidence: [] },
   ...{ what: text('{0}', id), why: text('{0}', id), remedy: repairWith({ kind: 'spreadReplicas' }) },
-  explains: [{ rules: explains, on: ['n0'] }],
+  explains: [{ rules: explains as RuleId[], on: ['n0'] }],
   ...change,
 });
 
@@ -57,15 +57,6 @@ test('a symptom is never reported before its cause', () => {
     ['a'],
     ['a', 'a > b'],
   ]);
-});
-
-test('every rule that is named as a symptom exists', () => {
-  const lists = sourceFiles('src/domain/findings').flatMap(
-    (file) => readText(file).match(/rules: \[[^\]]*\]/g) ?? [],
-  );
-  const named = lists.flatMap((list) => list.match(/(?<=')[\w-]+(?=')/g) ?? []);
-  expect(named).toContain('no-master');
-  expect(named.filter((name) => !ALL_RULES.some(({ id }) => id === name))).toEqual([]);
 });
 
 test('the tree and the health quote an unknown fatal line as text, and count its symptom with it', () => {

@@ -257,7 +257,7 @@ test('keys in slots of nobody are told', () => {
   const t = changed(cluster({ slots: hole }), { n2: withEvidence({ strayKeys: [{ slot: 5002, keys: 4 }] }) });
   const [found] = evaluateNow(t, 1000);
   expect(saidOf(t)).toEqual(['460 slots are unassigned, and some contain keys: 5001–5460']);
-  expect(found?.evidence).toContainEqual({ node: 'n2', words: 'CLUSTER COUNTKEYSINSLOT 5002: 4' });
+  expect(found?.evidence).toContainEqual({ node: 'n2', words: '(keys in slot 5002: 4)' });
 });
 
 test('a node that announces an address is not called drifted', () => {

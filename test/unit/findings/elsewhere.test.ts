@@ -39,7 +39,7 @@ test.each<[string, TopologySnapshot, string]>([
 ])('%s whose masters on other engines are up is well', (_, t, sentence) => {
   expect(rulesOf(t)).toEqual([]);
   expect(outageOf(t)).toBeUndefined();
-  expect(topologyHealth(t).level).toBe('warning');
+  expect(topologyHealth(t).level).toBe('ok');
   expect(render(topologyHealth(t).sentence)).toContain(sentence);
   expect(takeOver(t)).toBe('cannot');
 });

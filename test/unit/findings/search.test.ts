@@ -17,7 +17,7 @@ function findings(hostname: string | undefined, searchMisses: number[] | undefin
 }
 
 test('search is reported only while a node announces 127.0.0.1 and misses another master there', () => {
-  expect(findings('127.0.0.1', [7001])).toEqual(['module search 80213; nothing listens at 127.0.0.1:7001']);
+  expect(findings('127.0.0.1', [7001])).toEqual(['(module search 80213; nothing listens at 127.0.0.1:7001)']);
   expect(findings('127.0.0.1', [])).toEqual([]);
   expect(findings('127.0.0.1', undefined)).toEqual([]);
   expect(findings(undefined, [7001])).toEqual([]);

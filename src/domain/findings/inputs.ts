@@ -1,0 +1,119 @@
+import { isUnchecked } from '../hearsay';
+import { whyNotAsked } from '../node-health';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import { joinTexts, type Text, text } from '../text';
+import { groupBy, type Input, type Rule, someNames } from './rule';
+import type { RuleId } from './rule-id';
+
+interface Source {
+  /** Whether a node has provided the input; undefined if it is not expected to. */
+  readonly has: (node: NodeSnapshot) => boolean | undefined;
+  /** What was not checked on these nodes, and why. */
+  readonly gap: (names: string) => Text;
+}
+
+/** A node that does not respond is reported as such, and lacks nothing else. */
+const from =
+  (kind: 'data' | 'sentinel', read: (node: NodeSnapshot) => unknown): Source['has'] =>
+  (node) =>
+    node.answer.kind === kind && node.evidence ? read(node) !== undefined : undefined;
+
+const answered =
+  (command: string): Source['has'] =>
+  ({ answer }) =>
+    'server' in answer ? answer.refused !== command : undefined;
+
+const SOURCES: Readonly<Record<Exclude<Input, 'everyNode'>, Source>> = {
+  container: {
+    has: ({ container, answer }) => (answer.kind === 'notAsked' ? undefined : container !== undefined),
+    gap: () => text('containers, files and logs (watched by address)'),
+  },
+  log: {
+    // It is read only if something is wrong.
+    has: ({ container, answer, evidence }) =>
+      answer.kind === 'notAsked' ? undefined : container !== undefined && !evidence?.isLogUnreadable,
+    gap: (names) => text('the log of {0} (not readable)', names),
+  },
+  file: {
+    has: from('sentinel', ({ evidence }) => evidence?.file),
+    gap: (names) => text('the configuration file of {0} (not readable)', names),
+  },
+  config: {
+    has: from('data', ({ evidence }) => evidence?.config),
+    gap: (names) => text('the settings of {0} ({1} is not available)', names, 'CONFIG GET'),
+  },
+  acl: {
+    has: from('data', ({ evidence }) => evidence?.deniedCommands),
+    gap: (names) => text('the permissions on {0} ({1} is not available)', names, 'ACL'),
+  },
+  pause: {
+    has: ({ evidence }) => (evidence?.writesPaused === 'unknown' ? false : undefined),
+    gap: (names) => text('paused writes on {0} ({1} is not available)', names, 'PFCOUNT'),
+  },
+  cluster: {
+    has: answered('CLUSTER'),
+    gap: (names) => text('the cluster of {0} ({1} is not available)', names, 'CLUSTER NODES, CLUSTER INFO'),
+  },
+  quorum: {
+    has: answered('SENTINEL CKQUORUM'),
+    gap: (names) => text('the quorum of {0} ({1} is not available)', names, 'SENTINEL CKQUORUM'),
+  },
+};
+
+const lacking = (input: Input, snapshot: TopologySnapshot): NodeSnapshot[] =>
+  snapshot.nodes.filter((node) =>
+    input === 'everyNode' ? isUnchecked(node, snapshot) : SOURCES[input].has(node) === false,
+  );
+
+/**
+ * The rules that can run. With other inputs missing, a rule still judges the nodes that have them. Without containers,
+ * or with nodes that were not asked, it would take what it cannot see for absent.
+ */
+export function runnableRules(rules: readonly Rule[], snapshot: TopologySnapshot): readonly Rule[] {
+  const missing: Input[] = [];
+  if (snapshot.origin === 'address') missing.push('container');
+  if (lacking('everyNode', snapshot).length > 0) missing.push('everyNode');
+  return rules.filter(({ needs }) => !needs.some((input) => missing.includes(input)));
+}
+
+/** Something that could not be checked. */
+export interface Gap {
+  readonly input: Input;
+  /** What, and why. */
+  readonly reason: Text;
+  /** Node ids. */
+  readonly nodes: readonly string[];
+  /** The rules that need the input. */
+  readonly rules: readonly RuleId[];
+}
+
+/** What the rules could not check in a snapshot with evidence. */
+export function gapsIn(snapshot: TopologySnapshot, rules: readonly Rule[]): Gap[] {
+  const gap = (input: Input, nodes: readonly NodeSnapshot[], reason: Text): Gap => ({
+    input,
+    reason,
+    nodes: nodes.map(({ id }) => id),
+    rules: rules.filter(({ needs }) => needs.includes(input)).map(({ id }) => id),
+  });
+  const unasked = groupBy(lacking('everyNode', snapshot), (node) => whyNotAsked(node)?.key).map((nodes) =>
+    gap('everyNode', nodes, text('{0} ({1})', someNames(nodes), whyNotAsked(nodes[0]) ?? '')),
+  );
+  const others = (Object.keys(SOURCES) as (keyof typeof SOURCES)[]).flatMap((input) => {
+    const nodes = lacking(input, snapshot);
+    const needsContainer = snapshot.origin === 'address' && (input === 'log' || input === 'file');
+    return nodes.length > 0
+      ? gap(input, nodes, SOURCES[needsContainer ? 'container' : input].gap(someNames(nodes)))
+      : [];
+  });
+  const sentinels = snapshot.maybeSentinels
+    ? [gap('everyNode', [], text('sentinels (none could be heard on {0})', '__sentinel__:hello'))]
+    : [];
+  return [...unasked, ...sentinels, ...others];
+}
+
+/** The gaps in one line; undefined if there are none. */
+export function describeGaps(gaps: readonly Gap[]): Text | undefined {
+  const reasons = groupBy(gaps, ({ reason }) => JSON.stringify(reason)).map(([{ reason }]) => reason);
+  const joined = joinTexts(reasons, '; ');
+  return joined && text('Not checked: {0}', joined);
+}

@@ -103,10 +103,16 @@ function isRepeated(f: Failover, { about, state, at, kind }: TimelineEvent): boo
   });
 }
 
+/** Whether an event can share the line of an earlier report, which dates all who are named in it. */
+export const isSameReport = ({ note, by }: ReportedEvent, event: TimelineEvent): boolean =>
+  note.about === event.about &&
+  note.state === event.state &&
+  (event.by === undefined || by.includes(event.by) || event.at - note.at <= ROUND_MS);
+
 export function withStep(f: Failover, event: TimelineEvent): Failover {
   // Shown as the headline, not as a step.
   if (event.part?.role === 'result') return { ...f, result: event };
-  const same = f.steps.findIndex(({ note: n }) => n.about === event.about && n.state === event.state);
+  const same = f.steps.findIndex((step) => isSameReport(step, event));
   const steps = [...f.steps];
   const known = steps[same];
   if (known) steps[same] = toldAgain(known, event);
@@ -135,7 +141,11 @@ function hasCause(f: Failover): boolean {
 function beforePromotion(step: ReportedEvent, { promoted }: Failover): ReportedEvent {
   const { note: event } = step;
   const seenLate =
-    event.part?.role === 'suspicion' && event.kind !== 'sentinel' && promoted && event.at >= promoted.at;
+    event.part?.role === 'suspicion' &&
+    event.kind !== 'sentinel' &&
+    promoted &&
+    event.at >= promoted.at &&
+    event.at - promoted.at <= ROUND_MS;
   return seenLate ? { ...step, note: { ...event, at: promoted.at - 1 } } : step;
 }
 

@@ -1,3 +1,4 @@
+import { fullSyncOf } from '../full-sync';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../slots/slot-ranges';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -18,6 +19,8 @@ export interface NodeState {
   readonly following: string | undefined;
   readonly linkUp: boolean;
   readonly syncing: boolean;
+  /** In how many answers it has asked for a full synchronization that its master knew nothing of. */
+  readonly unlisted: number;
   readonly replicationId: string | undefined;
   readonly clusterState: 'ok' | 'fail' | undefined;
   readonly slots: readonly SlotRange[];
@@ -33,6 +36,7 @@ export const NEVER_SEEN: NodeState = {
   following: undefined,
   linkUp: false,
   syncing: false,
+  unlisted: 0,
   replicationId: undefined,
   clusterState: undefined,
   slots: [],
@@ -45,7 +49,7 @@ export function sightingOf(node: NodeSnapshot, snapshot: TopologySnapshot, befor
   if (answer.kind !== 'data') return before;
   const { replication, cluster } = answer;
   const linkUp = replication.role === 'replica' && replication.link === 'up';
-  const replica = replication.role === 'replica';
+  const sync = fullSyncOf(node, snapshot);
   // A view stays the same object while its content is unchanged, so there is nothing new in it.
   const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
   return {
@@ -55,7 +59,8 @@ export function sightingOf(node: NodeSnapshot, snapshot: TopologySnapshot, befor
     role: replication.role,
     following: linkUp ? (masterOf(node, snapshot)?.id ?? before.following) : before.following,
     linkUp,
-    syncing: replica && replication.syncInProgress,
+    syncing: sync === 'accepted',
+    unlisted: linkUp || sync === 'accepted' ? 0 : before.unlisted + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
     clusterState: cluster?.state,
     slots: sameView ? before.slots : ownSlots(node),
@@ -167,6 +172,9 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   return [nodeEvent(change, words(about, 'lost', 'warning', what), part)];
 }
 
+/** After fewer answers, that of the master may just be older than the request. */
+const REFUSED_AFTER = 3;
+
 function copyNotes(change: NodeChange): TimelineEvent[] {
   const { node, snapshot, before, now } = change;
   const shard = shardOf(snapshot, now.following, node.id);
@@ -179,6 +187,10 @@ function copyNotes(change: NodeChange): TimelineEvent[] {
         node: node.id,
       }),
     ];
+  }
+  if (now.unlisted === REFUSED_AFTER && before.unlisted < REFUSED_AFTER) {
+    const what = text('{0} asked for a full synchronization, and was refused', node.name);
+    return [nodeEvent(change, words(`copy ${node.id}`, 'refused', 'warning', what))];
   }
   const anew =
     now.role === 'master' && before.role === 'master' && now.replicationId !== before.replicationId;

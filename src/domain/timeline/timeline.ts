@@ -10,6 +10,7 @@ import {
   gatheredEntry,
   isOpen,
   isOperation,
+  isSameReport,
   ROUND_MS,
   UNDER_WAY,
   withStep,
@@ -279,7 +280,7 @@ function saidAgain(before: ReportedEvent, event: TimelineEvent): ReportedEvent |
   const pause = event.at - before.lastSaid;
   const better = event.insteadOf?.includes(before.note.state);
   if (better && (before.note.gathers || pause <= BETTER_MS)) return toldBetter(before, event);
-  return before.note.state === event.state && pause <= SAME_MS ? toldAgain(before, event) : undefined;
+  return isSameReport(before, event) && pause <= SAME_MS ? toldAgain(before, event) : undefined;
 }
 
 function inOrder(items: readonly Item[]): Item[] {

@@ -222,3 +222,26 @@ test.each([
   see(replica(0), { at, tookMs });
   expect(see(master(), { at: 6000 })).toEqual([]);
 });
+
+const asking = changed(replica(0, 'down'), {
+  syncInProgress: true,
+  sync: { readBytes: 0, totalBytes: 'preparing' },
+});
+
+test('a replica that its master keeps refusing starts no synchronization, until it is let in', () => {
+  const w = watch();
+  for (let i = 0; i < 40; i++) w.round({ 0: master(), 1: i % 3 === 1 ? asking : replica(0, 'down') });
+  expect(w.round({ 0: master(100, [[1, 0]]), 1: asking })).toEqual([
+    'role: n1 asked for a full synchronization, and was refused',
+    'role: n1 starts a full synchronization',
+  ]);
+});
+
+test('a master that was polled just before its replica asked has not refused it', () => {
+  const w = watch();
+  w.round({ 0: master(), 1: replica(0, 'down') });
+  w.round({ 1: asking });
+  expect(w.round({ 0: master(100, [[1, 0]]), 1: asking })).toEqual([
+    'role: n1 starts a full synchronization',
+  ]);
+});

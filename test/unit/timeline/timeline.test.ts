@@ -4,7 +4,13 @@ import type { DrillReport } from '../../../src/domain/drill/drill-result';
 import { slotsInBoth, slotsWithout, uniteSlots } from '../../../src/domain/slots/slot-ranges';
 import { render, text } from '../../../src/domain/text';
 import { isTimelineEntry } from '../../../src/domain/timeline/entry';
-import { KEPT_MS, MOST_DRILLS, MOST_ENTRIES, Timeline } from '../../../src/domain/timeline/timeline';
+import {
+  eventsSince,
+  KEPT_MS,
+  MOST_DRILLS,
+  MOST_ENTRIES,
+  Timeline,
+} from '../../../src/domain/timeline/timeline';
 import type { TimelineEvent } from '../../../src/domain/timeline/timeline-event';
 import { play, RECORDINGS } from './recorded';
 
@@ -218,3 +224,27 @@ test('entries that 1.0.0 stored are read as they are', () => {
   expect(stored.length).toBeGreaterThan(1);
   expect(stored.filter(isTimelineEntry)).toEqual(stored);
 });
+
+test.each([true, false])(
+  'sentinels that notice a failure later are not named with the first (failover: %s)',
+  (failsOver) => {
+    const timeline = new Timeline();
+    const part = { role: 'suspicion', shard: 0, node: 't/n0' } as const;
+    const down = (second: number, by: string) =>
+      timeline.add(
+        note(second, { kind: 'sentinel', about: 'seen n0', what: text('{0} is down', 'n0'), by, part }),
+      );
+    down(5, 's1');
+    if (failsOver)
+      timeline.add(note(6, { part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
+    down(14, 's2');
+    down(14.5, 's3');
+    const lines = eventsSince(timeline.latest(10), 0).map(
+      ({ afterMs, what }) => `${afterMs} ${render(what)}`,
+    );
+    expect(lines.filter((line) => line.endsWith('down'))).toEqual([
+      '5000 s1: n0 is down',
+      '14000 s2, s3: n0 is down',
+    ]);
+  },
+);

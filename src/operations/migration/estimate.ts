@@ -8,6 +8,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { estimateBytes } from './measure-slots';
 import { countMoves, keysIn } from './migration-node';
 
 /** Cost of moving slots in ms, measured on a small machine (test/bench/reshard.ts); only a rough guide elsewhere. */
@@ -17,8 +18,7 @@ const COST: Readonly<Record<MoveMethod, { start: number; slot: number; key: numb
 };
 
 /**
- * Estimates a migration: the keys as counted by their owners, the memory from their share of the owner's keys, and the
- * method that would be used.
+ * Estimates a migration: the keys as counted by their owners, their size, and the method that would be used.
  * @throws Failure when an owner does not respond
  */
 export async function estimateMigration(
@@ -33,11 +33,16 @@ export async function estimateMigration(
     name: nodeOf(id)?.name ?? id,
     control: await monitor.connectionTo(id),
   }));
-  const bytes = counted.reduce((sum, move) => {
-    const answer = nodeOf(move.from)?.answer;
-    if (answer?.kind !== 'data' || answer.server.keys === 0) return sum;
-    return sum + (answer.server.usedMemory * keysIn([move])) / answer.server.keys;
-  }, 0);
+  const sizes = await Promise.all(
+    counted.map(async (move) => {
+      const { name = move.from, answer } = nodeOf(move.from) ?? {};
+      const allKeys = answer?.kind === 'data' ? answer.server.keys : 0;
+      return estimateBytes(await monitor.connectionTo(move.from), move, allKeys).catch((error: unknown) => {
+        throw new Failure(text('{0} is not responding', name), { why: errorMessage(error), cause: error });
+      });
+    }),
+  );
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
   const keys = keysIn(counted);
   const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
   const { method, why } = chooseMethod(topology, moves);

@@ -1,9 +1,10 @@
 import { throwIfCancelled } from '../../domain/failure';
 import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { SLOT_COUNT } from '../../domain/slots/slot-ranges';
+import type { NodeConnection } from '../../redis/connection';
 import { type BytesReply, ServerError } from '../../redis/reply';
 import { readMemory } from '../read-memory';
-import type { MigrationNode } from './migration-node';
+import { type CountedMove, keysIn, type MigrationNode } from './migration-node';
 
 const ANSWER_MS = 10_000;
 
@@ -61,4 +62,46 @@ export async function measureSlots(
   const factor = Math.min(ROUNDING, actual / Math.max(1, total));
   const perKey = (actual - total * factor) / Math.max(1, measured);
   return bytes.map((size, slot) => size * factor + perKey * (counts[slot] ?? 0));
+}
+
+/** An estimate is made while the user fills in a form, so it measures about this many keys at most. */
+const MOST_MEASURED = 1000;
+
+/**
+ * The bytes that the keys of some slots take: measured if they are few, and otherwise estimated from a sample.
+ * @param allKeys how many keys the node has
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function estimateBytes(
+  control: NodeConnection,
+  move: CountedMove,
+  allKeys: number,
+): Promise<number> {
+  const count = keysIn([move]);
+  if (count === 0) return 0;
+  const used = move.slots.filter(({ keys }) => keys > 0);
+  const chosen = used.filter((_, i) => i % Math.ceil(used.length / MOST_MEASURED) === 0);
+  const lists = await control.batchBytes(
+    chosen.map(({ slot, keys }) => [
+      'CLUSTER',
+      'GETKEYSINSLOT',
+      `${slot}`,
+      `${Math.ceil((keys * MOST_MEASURED) / count)}`,
+    ]),
+    ANSWER_MS,
+  );
+  const keys = lists.flat().filter((key) => Buffer.isBuffer(key));
+  const replies = await control.batchBytes(
+    keys.map((key) => ['MEMORY', 'USAGE', key]),
+    ANSWER_MS,
+  );
+  const sizes = replies.filter((size) => typeof size === 'number');
+  const measured = sizes.reduce((sum, size) => sum + size, 0);
+  if (sizes.length >= count) return measured;
+  // A sample misses single large keys, and is empty if the command is forbidden.
+  const { data } = await readMemory(control);
+  const share = count / Math.max(count, allKeys);
+  return sizes.length === 0
+    ? data * share
+    : Math.max((measured / sizes.length) * count, (data - IDLE_BYTES) * share);
 }

@@ -23,6 +23,7 @@ import { NodeLogs } from './ui/node-logs';
 import { homesOn, Panels } from './ui/panel/panels';
 import { TimelineStorage } from './ui/panel/timeline-storage';
 import { InspectDocuments, showReport } from './ui/report-documents';
+import { SavedAddresses } from './ui/saved-addresses';
 import { settings } from './ui/settings';
 import { StatusBar } from './ui/status-bar';
 import { registerTasks } from './ui/tasks';
@@ -52,6 +53,15 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   const migrations = new Migrations();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
   const sessions = createSessions(context, log, migrations);
+  const monitor = new SavedAddresses(context, log);
+  sessions.showAddresses(
+    new EngineSession({
+      asked: 'address:',
+      monitor,
+      intervalMs: settings.pollIntervalMs,
+      isMoving: () => false,
+    }),
+  );
   const logs = new PerSession(sessions, ({ monitor }) => new NodeLogs(monitor, log));
   const documents = new InspectDocuments(sessions);
   const timelines = new PerSession(

@@ -1,4 +1,5 @@
 import type { FailoverOutcome } from '../domain/failover/failover-plan';
+import type { Gap } from '../domain/findings/inputs';
 import type { Finding } from '../domain/findings/rule';
 import { repairText } from '../domain/repair/repair';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
@@ -38,6 +39,7 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
     lagBytes: lagBytes(node, topology),
     slots: observedRole(node) === 'master' ? ownSlots(node) : [],
     unreachable: answer.kind === 'unreachable' ? answer.cause : undefined,
+    ...(answer.kind === 'notAsked' && { notAsked: { reason: answer.reason, cause: answer.cause } }),
     // Released programs expect every node to have this field.
     container: container
       ? { id: container.id, name: container.name, image: container.image, state: container.state }
@@ -61,7 +63,7 @@ const RULE_NAMES: Readonly<Record<string, string>> = {
 };
 
 export function plainFinding(
-  { id, severity, what, why, remedy, evidence, nodes, causedBy }: Finding,
+  { id, severity, what, why, remedy, evidence, nodes, causedBy, commands }: Finding,
   all: readonly NodeSnapshot[],
   translate?: Translate,
 ) {
@@ -77,10 +79,19 @@ export function plainFinding(
     evidence: evidence.map(({ node, words }) => ({ node, text: words, words })),
     nodeIds: nodes,
     causedBy,
+    commands,
     repairable,
     mendable: repairable,
   };
 }
+
+export const plainGaps = (gaps: readonly Gap[], translate?: Translate) =>
+  gaps.map(({ input, reason, nodes, rules }) => ({
+    input,
+    reason: render(reason, translate),
+    nodeIds: nodes,
+    rules,
+  }));
 
 const rendered = (texts: readonly Text[], translate: Translate | undefined): string[] =>
   texts.map((one) => render(one, translate));

@@ -39,6 +39,11 @@ export function runOperation<O extends OperationContext, T>(
   operation: O,
   act: (operation: O) => Promise<T>,
 ): Promise<T> {
+  // Also those that take no lock.
+  if (topology.origin === 'address')
+    return Promise.reject(
+      new Failure(text('Servers that are watched by address are only read, never changed.')),
+    );
   const told = (own: O) =>
     entry ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => act(own)) : act(own);
   return exclusive ? locks.hold(monitor, topology, doing, operation, told) : told(operation);

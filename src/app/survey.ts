@@ -31,11 +31,16 @@ export async function surveyTopologies(app: Application, signal?: AbortSignal): 
 /** Everything that somebody who helps needs to know, as Markdown without secrets. */
 export function reportOf(
   { monitor, version }: Application,
-  { topology, findings }: Diagnosis,
+  { topology, findings, gaps }: Diagnosis,
   translate?: Translate,
 ): string {
   const { engine } = monitor.store;
-  const on = engine.kind === 'ready' ? `Docker ${engine.version} (${engine.name})` : '';
-  const at = { now: monitor.now(), engine: on, extension: version };
+  const on =
+    topology.origin === 'address'
+      ? 'watched by address'
+      : engine.kind === 'ready'
+        ? `Docker ${engine.version} (${engine.name})`
+        : '';
+  const at = { now: monitor.now(), engine: on, extension: version, gaps };
   return diagnosticsReport(topology, findings, at, translate);
 }

@@ -3,12 +3,19 @@ import type { Application } from '../app/application';
 import { unlockTopology } from '../app/enter-password';
 import { interruptedDrillNotes } from '../app/interrupted-drills';
 import { openTopology, readTopology } from '../app/topologies';
+import { Failure } from '../domain/failure';
+import { isUrl } from '../domain/server-url';
 import type { TopologySnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
 import { isTopologyFile } from '../domain/topology-file-name';
 import { type Invocation, perform, type Traits } from './invocation';
 
 /** The name or id that an argument stands for, which may be a topology file. @throws Failure */
 export async function nameOf(wanted: string | undefined): Promise<string | undefined> {
+  if (isUrl(wanted))
+    throw new Failure(text('Servers that are watched by address are only read, never changed.'), {
+      next: text('Use {0}.', '“status”, “diagnose” or “verify --no-write”'),
+    });
   if (wanted === undefined || !isTopologyFile(wanted)) return wanted;
   const { loadTopologyFile } = await import('../app/load-topology-file');
   return (await loadTopologyFile(wanted)).spec.name;
@@ -39,6 +46,28 @@ export async function topologyFor(
   return topology;
 }
 
+const takesUrl = new WeakSet<Command>();
+
+/** Lets a command that only reads take a URL in place of a topology. */
+export function withUrl(command: Command): Command {
+  takesUrl.add(command);
+  for (const argument of command.registeredArguments)
+    argument.description = 'its name, id or file, or the redis:// or rediss:// URL of one of its servers';
+  return command
+    .option(
+      '--trust-announced',
+      'with a URL: also send the password to the addresses that the server announces',
+    )
+    .option(
+      '--sentinel-password-env <variable>',
+      'with a URL: read the sentinels’ own password from this variable',
+    )
+    .option('--cacert <file>', 'with a URL: the authority that issued the servers’ certificates')
+    .option('--cert <file>', 'with a URL: your client certificate')
+    .option('--key <file>', 'with a URL: its private key')
+    .option('--sni <name>', 'with a URL: the name in the servers’ certificates, if it is not the host');
+}
+
 /** Like {@link perform}, for a command about one topology. */
 export function performOn(
   command: Command,
@@ -49,7 +78,10 @@ export function performOn(
   return perform(
     command,
     wanted,
-    async (invocation) => work(invocation, await topologyFor(invocation, wanted)),
+    async (invocation) =>
+      isUrl(wanted) && takesUrl.has(command)
+        ? (await import('./addresses')).workByAddress(command, wanted, invocation, work)
+        : work(invocation, await topologyFor(invocation, wanted)),
     traits,
   );
 }

@@ -6,6 +6,7 @@ import type { Answer, ClusterPeer, IntendedRole, NodeSnapshot, TopologySnapshot 
 export interface Hearsay {
   readonly ip: string;
   readonly port: number;
+  readonly hostname?: string | undefined;
   readonly role: IntendedRole;
   /** Whether the speaker is connected to it, and does not consider it down. */
   readonly isUp: boolean;

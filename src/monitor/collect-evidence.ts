@@ -42,7 +42,8 @@ import { portsSearchMisses } from './search-evidence';
 /** What is needed to gather evidence about a topology's nodes. */
 interface EvidenceRound {
   readonly topology: TopologySnapshot;
-  readonly engine: Engine;
+  /** Undefined for servers that are watched by address. */
+  readonly engine: Engine | undefined;
   readonly log: Log;
   readonly now: () => number;
   readonly connectionTo: (nodeId: string) => Promise<NodeConnection>;
@@ -83,10 +84,11 @@ export async function gatherEvidence(
   const { engine } = round;
   const isMaster = observedRole(node) === 'master';
   const [inspected, server, writesPaused] = await Promise.all([
-    trying('container', () => inspectContainer(engine, containerOf(node).id)),
+    engine && trying('container', () => inspectContainer(engine, containerOf(node).id)),
     trying('server', () => serverEvidence(node, before, round)),
     isMaster ? trying('pause', () => probeWrites(node, round)) : undefined,
   ]);
+  if (!engine) return { at: round.now(), ...server?.evidence, writesPaused };
   const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
   const startup =
     isMaster || hasNoLink(node) || !hasSettings
@@ -108,14 +110,14 @@ export async function gatherEvidence(
     modules:
       // Unknown for a server that does not respond.
       inspected && (server?.hasModules ?? node.answer.kind !== 'sentinel')
-        ? await trying('modules', () => modulesEvidence(round.engine, inspected, node.answer.kind === 'data'))
+        ? await trying('modules', () => modulesEvidence(engine, inspected, node.answer.kind === 'data'))
         : undefined,
     searchMisses: server && (await trying('search', () => portsSearchMisses(engine, node, server.evidence))),
     certificate: round.certified
-      ? await trying('certificate', () => certificateEvidence(round.engine, containerOf(node).id))
+      ? await trying('certificate', () => certificateEvidence(engine, containerOf(node).id))
       : undefined,
     coreShare: isSilent(node)
-      ? await trying('processor', () => cpuUsage(round.engine, containerOf(node).id))
+      ? await trying('processor', () => cpuUsage(engine, containerOf(node).id))
       : undefined,
   };
   const examined = { ...node, evidence };
@@ -169,10 +171,10 @@ async function serverEvidence(
       // Counters from before the buffer limit changed say nothing about the new limit.
       earlier: sameLimit(config, before?.config) ? earlierThan(counters, before) : undefined,
       strayKeys: isCluster ? await countKeysIn(connection, round.doubtfulSlots) : undefined,
-      addressReachable: isCluster ? await isReachable(node, round.engine) : undefined,
+      addressReachable: isCluster && round.engine ? await isReachable(node, round.engine) : undefined,
       misannounced:
         config && Object.keys(config.announced).length > 0 ? await misannounced(node, round) : undefined,
-      engineIsAway: !round.engine.local,
+      engineIsAway: round.engine && !round.engine.local,
     },
   };
 }
@@ -222,7 +224,7 @@ async function misannounced(
 ): Promise<MisannouncedEvidence | undefined> {
   const { id, ip = '', port = 0 } = selfPeer(node) ?? {};
   const target = targetTo(node.id);
-  if (!target || isIP(ip) === 0) return undefined;
+  if (!engine || !target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
   const neighbour = running.find((container) => container !== containerOf(node).id) ?? containerOf(node).id;
   const tunnel = () => openTunnel(engine, neighbour, port, { host: ip });

@@ -4,4 +4,5 @@ export { ALL_RULES, evaluateNow, evaluateRules } from '../domain/findings/evalua
 export { describeGaps, gapsIn } from '../domain/findings/inputs';
 export { openSlotsRule } from '../domain/findings/open-slots';
 export { settleTimeMs } from '../domain/findings/settling';
+export { asCommands } from '../domain/repair-commands';
 export { gatherEvidence } from './collect-evidence';

@@ -11,7 +11,6 @@ import type { Finding, Rule } from '../domain/findings/rule';
 import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
 import type { Text } from '../domain/text';
-import { containerOf } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
 import { roundMs } from './polling';
@@ -54,7 +53,7 @@ const AT_ONCE = 6;
 const NONE: readonly Finding[] = [];
 
 interface TopologyDiagnostics {
-  evidence: Map<string, { readonly container: string; readonly evidence: NodeEvidence }>;
+  evidence: Map<string, { readonly container: string | undefined; readonly evidence: NodeEvidence }>;
   gatheredAt: number;
   mark: string;
   gathering: Promise<void> | undefined;
@@ -139,7 +138,11 @@ export class Diagnostics {
       if (!first || !topology) return undefined;
       const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules));
       if (now() - began >= rules.settleTimeMs(first, topology, findings))
-        return { topology, findings, gaps: rules.gapsIn(topology, rules.ALL_RULES) };
+        return {
+          topology,
+          findings: this.#offered(findings, topology, rules),
+          gaps: rules.gapsIn(topology, rules.ALL_RULES),
+        };
       await sleep(pauseMs);
       await this.#source.askAll(topologyId);
       const { gatheredAt, mark } = this.#case(topologyId);
@@ -198,7 +201,9 @@ export class Diagnostics {
     const evidence = this.#cases.get(topology.id)?.evidence;
     const nodes = topology.nodes.map((n) => {
       const known = evidence?.get(n.id);
-      return known && known.container === n.container?.id ? { ...n, evidence: known.evidence } : n;
+      return known && n.answer.kind !== 'notAsked' && known.container === n.container?.id
+        ? { ...n, evidence: known.evidence }
+        : n;
     });
     return { ...topology, nodes };
   }
@@ -210,6 +215,18 @@ export class Diagnostics {
 
   #rules(id: string, { ALL_RULES, openSlotsRule }: Rules): readonly Rule[] {
     return this.#isMoving(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
+  }
+
+  /** Servers that are watched by address are repaired by the user. */
+  #offered(
+    findings: readonly Finding[],
+    topology: TopologySnapshot,
+    { asCommands }: Rules,
+  ): readonly Finding[] {
+    if (topology.origin !== 'address') return findings;
+    return findings.map((finding) =>
+      asCommands(finding, topology, (id) => this.#source.targetTo(id)?.clientOptions ?? []),
+    );
   }
 
   #judge(id: string): void {
@@ -225,9 +242,10 @@ export class Diagnostics {
     at.since = evaluation.since;
     at.judged = topology;
     at.judgedAt = now;
-    if (deepEqual(evaluation.findings, at.findings) && deepEqual(notChecked, at.notChecked)) return;
+    const findings = this.#offered(evaluation.findings, examined, rules);
+    if (deepEqual(findings, at.findings) && deepEqual(notChecked, at.notChecked)) return;
     at.notChecked = notChecked;
-    at.findings = evaluation.findings;
+    at.findings = findings;
     this.#changed.emit(id);
   }
 
@@ -253,8 +271,8 @@ export class Diagnostics {
     at.gatheredAt = now();
     at.mark = evidenceFingerprint(topology);
     const { doubtfulSlots, gatherEvidence } = await this.#load();
-    const engine = await this.#source.connect();
-    const rows = await listAllContainers(engine);
+    const engine = topology.origin === 'address' ? undefined : await this.#source.connect();
+    const rows = engine ? await listAllContainers(engine) : [];
     const round = {
       topology,
       engine,
@@ -270,13 +288,13 @@ export class Diagnostics {
       doubtfulSlots: doubtfulSlots(topology),
       certified: topology.origin === 'created' && topology.spec?.tls === true,
     };
-    const present = topology.nodes.filter((n) => n.container !== undefined);
+    const present = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
     for (let i = 0; i < present.length; i += AT_ONCE) {
       const some = present.slice(i, i + AT_ONCE).map(async (node) => {
         const before = at.evidence.get(node.id);
-        const same = before?.container === containerOf(node).id ? before.evidence : undefined;
+        const same = before?.container === node.container?.id ? before?.evidence : undefined;
         const evidence = await gatherEvidence(node, same, round);
-        at.evidence.set(node.id, { container: containerOf(node).id, evidence });
+        at.evidence.set(node.id, { container: node.container?.id, evidence });
       });
       await Promise.all(some);
     }

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../domain/failure';
 import type { Login } from '../domain/secrets';
+import type { Place } from '../domain/server-url';
 import type { RouteProofs } from './route-proofs';
 import { startTimeout } from './timeout';
 import type { TlsIdentity } from './tls';
@@ -75,11 +76,6 @@ export const ROUTE_NAMES = ['address', 'published', 'tunnel'] as const;
 
 export type RouteName = (typeof ROUTE_NAMES)[number];
 
-interface Place {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** A server and the routes that may lead to it. */
 export interface Target {
   /** Changes with the routes, so that connections over an old route are not reused. */
@@ -88,7 +84,9 @@ export interface Target {
   readonly name: string;
   /** What the connection calls itself, if it has a special purpose: `OWN_CLIENT_NAME`, a colon, and that purpose. */
   readonly clientName?: string;
-  /** Its published port on the engine's host. */
+  /** For a server that is watched by address: the options with which redis-cli reaches it. */
+  readonly clientOptions?: readonly string[];
+  /** Its published port on the engine's host, or the address at which it is watched. */
   readonly published?: Place;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */
   readonly address?: Place & { readonly network?: string | undefined };

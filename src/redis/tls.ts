@@ -1,12 +1,21 @@
 import type { Duplex } from 'node:stream';
-import { connect, createSecureContext, type SecureContext } from 'node:tls';
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  type SecureContext,
+} from 'node:tls';
+import { isAddress } from '../domain/addresses';
 import { errorMessage, isError } from '../domain/failure';
 import { startTimeout } from './timeout';
 
 /** How to verify a TLS server, and how to identify ourselves to it. Kept in memory only. */
 export interface TlsIdentity {
-  /** The certificate of the authority that issued the server's certificate, in PEM. */
+  /** The certificate of the authority that issued the server's certificate, in PEM. Empty for the authorities that Node trusts. */
   readonly authority: string;
+  /** For a server outside the engine: its certificate must be for one of these names or addresses. */
+  readonly hosts?: readonly string[];
   /**
    * A name in the server's certificate, regardless of the route. Undefined to accept any certificate of the authority.
    */
@@ -30,11 +39,10 @@ export interface OwnCertificate {
  */
 export function secure(stream: Duplex, identity: TlsIdentity, withinMs: number): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    const { name } = identity;
     const secured = connect({
       socket: stream,
       secureContext: contextFor(identity, stream),
-      ...(name === undefined ? { checkServerIdentity: () => undefined } : { servername: name }),
+      ...nameCheck(identity),
     });
     // A tunnel reports on its own stream that nothing is listening at its other end. TLS only sees that the stream
     // ended.
@@ -61,11 +69,22 @@ export function secure(stream: Duplex, identity: TlsIdentity, withinMs: number):
   });
 }
 
+function nameCheck({ name, hosts }: TlsIdentity): ConnectionOptions {
+  if (!hosts) return name === undefined ? { checkServerIdentity: () => undefined } : { servername: name };
+  return {
+    servername: hosts.find((host) => !isAddress(host)),
+    checkServerIdentity: (_, certificate) => {
+      const errors = hosts.map((host) => checkServerIdentity(host, certificate));
+      return errors.includes(undefined) ? undefined : errors[0];
+    },
+  };
+}
+
 /** @throws Untrusted if a certificate or key cannot be read; the stream is then closed */
-function contextFor({ authority, own }: TlsIdentity, stream: Duplex): SecureContext {
+function contextFor({ authority, own, hosts }: TlsIdentity, stream: Duplex): SecureContext {
   try {
     return createSecureContext({
-      ca: authority,
+      ca: hosts && authority === '' ? undefined : authority,
       minVersion: 'TLSv1.2',
       ...(own && { cert: own.certificate, key: own.key }),
       ...(own?.passphrase !== undefined && { passphrase: own.passphrase }),

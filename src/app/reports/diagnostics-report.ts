@@ -1,4 +1,5 @@
 import { describeNode, describeShape } from '../../domain/describe';
+import { describeGaps, type Gap } from '../../domain/findings/inputs';
 import type { Finding, FindingSeverity } from '../../domain/findings/rule';
 import { repairText } from '../../domain/repair/repair';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -14,6 +15,7 @@ interface DiagnosedAt {
   readonly engine: string;
   /** The extension's version. */
   readonly extension: string;
+  readonly gaps?: readonly Gap[] | undefined;
 }
 
 /**
@@ -28,9 +30,14 @@ export function diagnosticsReport(
 ): string {
   const made = `${new Date(at.now).toISOString()} · ${at.engine} · Topology Lab ${at.extension}`;
   const found = findings.flatMap((finding) => findingParts(finding, snapshot));
+  const notChecked = describeGaps(at.gaps ?? []);
   const document: Document = {
     heading: snapshot.name,
-    lead: [text('{0} · {1}', describeShape(snapshot), made), diagnosedHealth(snapshot, findings).sentence],
+    lead: [
+      text('{0} · {1}', describeShape(snapshot), made),
+      diagnosedHealth(snapshot, findings).sentence,
+      ...(notChecked ? [notChecked] : []),
+    ],
     sections: [
       { title: text('Findings'), parts: found.length > 0 ? found : [note(text('Nothing found.'))] },
       { title: text('Nodes'), parts: [nodeTable(snapshot)] },
@@ -46,7 +53,7 @@ const SIGNS: Readonly<Record<FindingSeverity, string>> = { error: '✖', warning
 const verbatim = (words: string | number): Text => text('{0}', words);
 
 function findingParts(
-  { severity, what, why, evidence, remedy, rule, causedBy }: Finding,
+  { severity, what, why, evidence, remedy, rule, causedBy, commands }: Finding,
   { nodes }: TopologySnapshot,
 ): SectionPart[] {
   const advice = remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes);
@@ -55,6 +62,7 @@ function findingParts(
     note(text('{0} ({1})', why, rule)),
     rows(...evidence.map(({ node, words }) => [verbatim(node), words] as const)),
     note(text('{0} {1}', '→', advice)),
+    ...(commands ? [{ kind: 'lines', lines: commands } as const] : []),
   ];
 }
 

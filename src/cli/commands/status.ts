@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
 import { diagnoseTopology } from '../../app/diagnose';
-import { plainFinding, plainTopology } from '../../app/plain-topology';
+import { plainFinding, plainGaps, plainTopology } from '../../app/plain-topology';
 import { reportOf, surveyTopologies } from '../../app/survey';
 import { discoveredCapabilities } from '../../domain/capabilities';
 import { describeNode, describeShape } from '../../domain/describe';
+import { describeGaps } from '../../domain/findings/inputs';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { inCommands } from '../advice';
@@ -12,7 +13,7 @@ import { type Invocation, perform, READS } from '../invocation';
 import { example, readingCommand } from '../options';
 import { SIGNS, say, table } from '../output';
 import { PASSWORD_SOURCES } from '../password';
-import { performOn } from '../topologies';
+import { performOn, withUrl } from '../topologies';
 
 export function addCommands(program: Command): void {
   program
@@ -21,18 +22,22 @@ export function addCommands(program: Command): void {
     .addHelpText('after', example('ls --json'))
     .action((_, command: Command) => perform(command, undefined, ls, READS));
 
-  readingCommand(
-    program,
-    'status shop',
-    'show nodes and findings; the exit code is 1 if something is wrong',
+  withUrl(
+    readingCommand(
+      program,
+      'status shop',
+      'show nodes and findings; the exit code is 1 if something is wrong',
+    ),
   ).action((name: string | undefined, _, command: Command) =>
     performOn(command, name, (invocation, topology) => status(invocation, topology, name), READS),
   );
 
-  readingCommand(
-    program,
-    'diagnose shop',
-    'print all that is known about a topology as Markdown, without secrets',
+  withUrl(
+    readingCommand(
+      program,
+      'diagnose shop',
+      'print all that is known about a topology as Markdown, without secrets',
+    ),
   ).action((name: string | undefined, _, command: Command) => performOn(command, name, diagnose, READS));
 }
 
@@ -59,7 +64,9 @@ async function status(
   { id }: TopologySnapshot,
   wanted: string | undefined,
 ): Promise<boolean> {
-  const { topology, findings, health } = await diagnoseTopology(app, id, operation.signal);
+  const { topology, findings, health, gaps = [] } = await diagnoseTopology(app, id, operation.signal);
+  const notChecked = describeGaps(gaps);
+  const head = topology.origin === 'address' ? ['Node', 'State'] : ['Node', 'State', 'Port'];
   const rows = topology.nodes.map((node) => [
     node.name,
     say(describeNode(node, topology)),
@@ -72,12 +79,17 @@ async function status(
     {
       ...plainTopology(topology, topology.engine, health, inCommands),
       findings: findings.map((finding) => plainFinding(finding, topology.nodes, inCommands)),
+      notChecked: plainGaps(gaps, inCommands),
     },
     [
       `${SIGNS[health.level]} ${topology.name}: ${say(health.sentence)}`,
       '',
-      ...table(['Node', 'State', 'Port'], rows),
+      ...table(
+        head,
+        rows.map((row) => row.slice(0, head.length)),
+      ),
       ...findingLines(findings, { ...topology, name }),
+      ...(notChecked ? ['', `${SIGNS.off} ${say(notChecked)}`] : []),
       ...(isLocked && !login ? ['', `Give the password with ${PASSWORD_SOURCES}.`] : []),
     ],
   );

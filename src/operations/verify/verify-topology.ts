@@ -88,7 +88,7 @@ export function checkRunning({ nodes }: TopologySnapshot): Check {
     outcome: nodes.every(doesRun) ? 'passed' : 'failed',
     evidence: nodes.map(
       ({ name, container }) =>
-        `${container?.name || name}: ${container?.status || container?.state}${container?.cutOffFrom ? `, disconnected from ${container?.cutOffFrom}` : ''}`,
+        `${container?.name || name}: ${container?.status || container?.state || 'no container on this engine'}${container?.cutOffFrom ? `, disconnected from ${container?.cutOffFrom}` : ''}`,
     ),
   };
 }

@@ -1,0 +1,81 @@
+import type { Command } from 'commander';
+import { applicationOn } from '../app/application';
+import { AccessNeeded, findByAddress } from '../app/watch-address';
+import { existing, Failure } from '../domain/failure';
+import type { Login } from '../domain/secrets';
+import { parseServerUrl } from '../domain/server-url';
+import type { TopologySnapshot } from '../domain/snapshot';
+import { type Text, text } from '../domain/text';
+import type { AddressAccess, TlsOptions } from '../monitor/addresses/address-entry';
+import { AddressMonitor } from '../monitor/addresses/address-monitor';
+import type { Invocation } from './invocation';
+import { PASSWORD_SOURCES } from './password';
+
+interface AddressOptions extends TlsOptions {
+  readonly trustAnnounced?: true;
+  readonly sentinelPasswordEnv?: string;
+}
+
+const OPTIONS: Readonly<Record<AccessNeeded['need'], string>> = {
+  login: `--user, and ${PASSWORD_SOURCES}`,
+  authority: '--cacert',
+  certificate: '--cert and --key',
+  serverName: '--sni',
+  masterName: 'redis://HOST:PORT#NAME',
+};
+
+const use = (option: string): Text => text('Use {0}.', option);
+
+/** Does a command's work on the servers at a URL. No engine is contacted. @throws Failure, Cancelled */
+export async function workByAddress(
+  command: Command,
+  url: string,
+  invocation: Invocation,
+  work: (invocation: Invocation, topology: TopologySnapshot) => Promise<unknown>,
+): Promise<unknown> {
+  const { out, operation, login } = invocation;
+  const access = accessOf(url, command.opts<AddressOptions>(), login);
+  const monitor = new AddressMonitor({ log: out.log });
+  const app = applicationOn(monitor, '', invocation.app.version);
+  try {
+    const survey = await findByAddress(monitor, access, operation).catch((error: unknown) => {
+      throw error instanceof AccessNeeded
+        ? new Failure(error.what, { why: error.why, next: use(OPTIONS[error.need]) })
+        : error;
+    });
+    monitor.show(survey);
+    const topology = existing(monitor.store.get(survey.id));
+    const reasons = topology.nodes.flatMap(({ answer }) => (answer.kind === 'notAsked' ? answer.reason : []));
+    if (reasons.includes('noConsent'))
+      out.note(
+        'The password went only to the servers that you named. To send it to those that they announce, add --trust-announced.',
+      );
+    else if (reasons.includes('noLogin') && !login)
+      out.note(
+        `Some servers require a password. Give it with ${PASSWORD_SOURCES}, and add --trust-announced.`,
+      );
+    return await work({ ...invocation, app }, topology);
+  } finally {
+    await app.close();
+  }
+}
+
+function accessOf(given: string, options: AddressOptions, login: Login | undefined): AddressAccess {
+  const { url, password } = parseServerUrl(given);
+  const { cacert, cert, key, sni, trustAnnounced, sentinelPasswordEnv } = options;
+  // redis-cli takes a single word before the @ for a password.
+  if (password !== undefined || (url.user !== undefined && !login))
+    throw new Failure(
+      text('A password is not taken from the URL, where other users of this machine can see it'),
+      { next: use(PASSWORD_SOURCES) },
+    );
+  if (!url.tls && (cacert ?? cert ?? key ?? sni) !== undefined)
+    throw new Failure(text('Certificates are only used with TLS'), { next: use('rediss://') });
+  const logins: Login[] = login ? [{ ...(url.user && { user: url.user }), ...login }] : [];
+  if (sentinelPasswordEnv !== undefined) {
+    const second = process.env[sentinelPasswordEnv];
+    if (!second) throw new Failure(text('The variable that --sentinel-password-env names is not set'));
+    logins.push({ password: second });
+  }
+  return { entry: { ...url, cacert, cert, key, sni, allowed: trustAnnounced ? 'all' : [] }, logins };
+}

@@ -1,0 +1,35 @@
+import { diagnoseTopology } from '../app/diagnose';
+import { plainGaps } from '../app/plain-topology';
+import { checksOf } from '../app/watch-address';
+import { Failure } from '../domain/failure';
+import { describeGaps } from '../domain/findings/inputs';
+import type { TopologySnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
+import { inCommands } from './advice';
+import type { Invocation } from './invocation';
+import { SIGNS, say } from './output';
+
+/** `verify` for a URL. @returns whether all checks passed */
+export async function verifyByAddress(
+  { app, out, operation }: Invocation,
+  { id }: TopologySnapshot,
+  writes: boolean,
+): Promise<boolean> {
+  if (writes)
+    throw new Failure(text('Servers that are watched by address are only read, never changed.'), {
+      next: text('Use {0}.', '--no-write'),
+    });
+  const diagnosis = await diagnoseTopology(app, id, operation.signal);
+  const { gaps = [] } = diagnosis;
+  const checks = checksOf(diagnosis).map((check) => ({ ...check, what: say(check.what) }));
+  const passed = checks.every(({ outcome }) => outcome === 'passed');
+  const notes = [text('Writes were not checked.'), describeGaps(gaps) ?? []].flat();
+  out.result({ passed, writes, checks, notChecked: plainGaps(gaps, inCommands) }, [
+    ...checks.flatMap(({ what, evidence }) => [
+      `${passed ? SIGNS.ok : SIGNS.error} ${what}`,
+      ...evidence.map((line) => `    ${line}`),
+    ]),
+    ...notes.map((note) => `${SIGNS.off} ${say(note)}`),
+  ]);
+  return passed;
+}

@@ -1,0 +1,75 @@
+import type { Finding } from './findings/rule';
+import { configWord, shellWord } from './quoting';
+import { planRepair } from './repair/plan-repair';
+import { advise, repairText } from './repair/repair';
+import { PASSWORD, type RepairStep } from './repair/repair-plan';
+import type { KeyCounts } from './repair/settle-slots';
+import type { TopologySnapshot } from './snapshot';
+import { joinTexts, text } from './text';
+
+/** The options with which redis-cli reaches a node from this machine. */
+export type ClientOptions = (nodeId: string) => readonly string[];
+
+/** Turns the repair of a finding into advice, with the commands that the user can run. */
+export function asCommands(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
+  const { withheld: _, remedy, ...rest } = finding;
+  if (remedy.kind === 'advice') return { ...rest, remedy };
+  const said = repairText(remedy.repair, topology.nodes);
+  const planned = planRepair(remedy.repair, topology, keyCounts(topology));
+  const plan =
+    planned.kind === 'choose' ? planned.ways.find(({ name }) => name === planned.preferred)?.plan : planned;
+  if (plan?.kind === 'cannot') return { ...rest, remedy: advise(plan.why) };
+  const steps = plan?.steps.map((step) => linesOf(step, topology, optionsOf)) ?? [undefined];
+  // Who gets a slot depends on who has its keys.
+  const isGuess =
+    'slots' in remedy.repair &&
+    topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
+  // Half of a repair can do harm.
+  if (plan && !isGuess && steps.every((lines) => lines !== undefined))
+    return {
+      ...rest,
+      remedy: advise(joinTexts([said, ...plan.givesUp], '. ') ?? said),
+      commands: steps.flat(),
+    };
+  const next =
+    'slots' in remedy.repair
+      ? [text('Run “{0}” where all nodes can be reached.', 'redis-cli --cluster fix HOST:PORT')]
+      : [];
+  return { ...rest, remedy: advise(joinTexts([said, ...next], '. ') ?? said) };
+}
+
+const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>
+  new Map(
+    nodes.map(({ id, evidence }) => [
+      id,
+      new Map(evidence?.strayKeys?.map(({ slot, keys }) => [slot, keys])),
+    ]),
+  );
+
+/** Undefined for a step that takes more than sending commands. */
+function linesOf(
+  step: RepairStep,
+  { shape, nodes }: TopologySnapshot,
+  optionsOf: ClientOptions,
+): string[] | undefined {
+  const client = (id: string): string => ['redis-cli', ...optionsOf(id)].map(shellWord).join(' ');
+  const cli = client(step.node.id);
+  if (step.kind === 'takeOver' && shape === 'replication') {
+    const others = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
+    const follow = `REPLICAOF ${shellWord(step.node.ip)} ${step.node.port}`;
+    return [`${cli} REPLICAOF NO ONE`, ...others.map(({ id }) => `${client(id)} ${follow}`)];
+  }
+  if (step.kind !== 'command') return undefined;
+  const hasPassword = nodes.some(({ evidence }) => evidence?.access && evidence.access.unnamed !== 'open');
+  const commands = [...step.commands, ...((hasPassword && step.withPassword) || [])];
+  // A transaction needs one connection.
+  const lines = commands.some(([name]) => name === 'MULTI')
+    ? [
+        `printf '%s\\n' ${commands.map((words) => shellWord(words.map(configWord).join(' '))).join(' ')} | ${cli}`,
+      ]
+    : commands.map(
+        (words) =>
+          `${cli} ${words.map((word) => (word === PASSWORD ? '"${PASSWORD:?}"' : shellWord(word))).join(' ')}`,
+      );
+  return step.restMs ? [...lines, `sleep ${Math.ceil(step.restMs / 1000)}`] : lines;
+}

@@ -1,0 +1,67 @@
+import { Failure } from './failure';
+import { type Text, text } from './text';
+
+export interface Place {
+  /** A name or an address, without brackets. */
+  readonly host: string;
+  readonly port: number;
+}
+
+/** `redis[s]://[user[:password]@]host[:port][,host[:port]…][/database][#master]` */
+export interface ServerUrl {
+  readonly seeds: readonly Place[];
+  readonly tls: boolean;
+  readonly user?: string | undefined;
+  /** Which of a sentinel's masters is meant. */
+  readonly masterName?: string | undefined;
+}
+
+/** No topology's name or id has `://`. */
+export const isUrl = (given: string | undefined): given is string =>
+  /^\s*[a-z][\w+-]*:\/\//i.test(given ?? '');
+
+export const placeName = ({ host, port }: Place): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+/** Whether this can be dialed. Servers may announce any text. */
+export const isPlace = ({ host, port }: Place): boolean =>
+  /^[\w:][\w.:-]*$/.test(host) && port >= 1 && port <= 65_535;
+
+/** Never repeats what was given, which may contain a password. */
+const invalid = (what: Text): Failure =>
+  new Failure(what, {
+    next: text('Write it like {0}, or {1} for TLS.', 'redis://host:6379', 'rediss://host:6379'),
+  });
+
+/** The scheme may be left out. @throws Failure */
+export function parseServerUrl(given: string): { url: ServerUrl; password: string | undefined } {
+  const [, scheme = 'redis', login = '', hosts = '', name] =
+    /^(?:([\w+-]+):\/\/)?(?:(.*)@)?([^/?#]*)[^#]*(?:#(.*))?$/s.exec(given.trim()) ?? [];
+  const [known, secure] = /^(?:redis|valkey)(s)?$/i.exec(scheme) ?? [];
+  if (!known) throw invalid(text('This is not the address of a Redis or Valkey server'));
+  const [user = '', ...rest] = login.split(':').map(decoded);
+  const url: ServerUrl = {
+    seeds: hosts.split(',').map(placeOf),
+    tls: secure !== undefined,
+    user: user === '' || user === 'default' ? undefined : user,
+    masterName: name ? decoded(name) : undefined,
+  };
+  return { url, password: rest.join(':') || undefined };
+}
+
+function placeOf(given: string): Place {
+  const [, bracketed, host = bracketed ?? '', port = '6379'] =
+    /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(given.trim()) ?? [];
+  const place = { host, port: Number(port) };
+  if (!isPlace(place)) throw invalid(text('The host or the port of this address is not valid'));
+  return place;
+}
+
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    // People paste passwords with a bare percent sign.
+    return part;
+  }
+}

@@ -1,0 +1,150 @@
+import { errorMessage, existing, Failure } from '../../domain/failure';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { NodeConnection } from '../../redis/connection';
+import type { Target } from '../../redis/dial';
+import { EngineMonitor, type EngineMonitorOptions } from '../engine-monitor';
+import { roundMs } from '../polling';
+import type { AddressAccess } from './address-entry';
+import type { AddressSurvey } from './address-survey';
+import type { AddressedServer } from './addressed-server';
+
+interface AddressMonitorOptions extends Pick<EngineMonitorOptions, 'log' | 'intervalMs'> {
+  /** What was watched when the last window closed. */
+  readonly saved?: () => Promise<readonly AddressAccess[]>;
+}
+
+/** Answers that arrive within this time are published together, ms. */
+const GATHER_MS = 50;
+
+const refuse = (): Promise<never> =>
+  Promise.reject(new Failure(text('Servers that are watched by address are only read, never changed.')));
+
+/**
+ * Keeps a store current for servers that are watched by address. It stands where an engine's monitor does, so that views
+ * and diagnostics need no second path. Operations cannot run on it: their lock needs an engine.
+ */
+export class AddressMonitor extends EngineMonitor {
+  readonly #options: AddressMonitorOptions;
+  readonly #surveys = new Map<string, AddressSurvey>();
+  #loading: Promise<void> | undefined;
+  #round: NodeJS.Timeout | undefined;
+  #gathering: NodeJS.Timeout | undefined;
+
+  constructor(options: AddressMonitorOptions) {
+    super({ ...options, endpoint: refuse });
+    this.#options = options;
+    this.store.setEngine({ kind: 'ready', name: '', version: '' });
+  }
+
+  /** A survey that has asked nobody yet. Pass it to {@link show}, or dispose of it. */
+  async survey(access: AddressAccess): Promise<AddressSurvey> {
+    const { AddressSurvey } = await import('./address-survey');
+    const onAnswer = (): void => {
+      this.#gathering ??= setTimeout(() => this.#publish(), GATHER_MS);
+    };
+    return new AddressSurvey(access, { log: this.log, now: this.now, onAnswer });
+  }
+
+  /** Watches a topology, in place of one with the same address. */
+  show(survey: AddressSurvey): void {
+    this.#surveys.get(survey.id)?.dispose();
+    this.#surveys.set(survey.id, survey);
+    this.#publish();
+    this.#poll();
+  }
+
+  hide(topologyId: string): void {
+    this.#surveys.get(topologyId)?.dispose();
+    this.#surveys.delete(topologyId);
+    this.#publish();
+  }
+
+  override connect(): Promise<never> {
+    return refuse();
+  }
+
+  override relist(): Promise<void> {
+    this.#loading ??= (async () => {
+      for (const access of (await this.#options.saved?.()) ?? []) this.show(await this.survey(access));
+      this.#publish();
+    })();
+    return this.#loading;
+  }
+
+  /** Starts again at the seeds, which forgets servers that have left. */
+  override async refresh(): Promise<void> {
+    await this.relist();
+    await Promise.all(
+      [...this.#surveys.values()].map(async (before) => {
+        const survey = await this.survey(before.access);
+        await survey.ask();
+        if (this.#surveys.get(before.id) === before && survey.servers.some(({ told }) => told))
+          this.show(survey);
+        else survey.dispose();
+      }),
+    );
+  }
+
+  override async askAll(topologyId: string): Promise<TopologySnapshot | undefined> {
+    await this.#surveys.get(topologyId)?.ask();
+    this.#publish();
+    return this.store.get(topologyId);
+  }
+
+  override attention(who: string, what: string | undefined): void {
+    super.attention(who, what);
+    this.#poll();
+    if (what !== undefined)
+      this.relist().catch((error: unknown) => this.log.error(`saved addresses: ${errorMessage(error)}`));
+  }
+
+  override targetTo(nodeId: string): Target | undefined {
+    return this.#server(nodeId)?.target;
+  }
+
+  override async connectionTo(nodeId: string): Promise<NodeConnection> {
+    return existing(this.#server(nodeId)).connection;
+  }
+
+  override dispose(): void {
+    super.dispose();
+    clearTimeout(this.#round);
+    clearTimeout(this.#gathering);
+    for (const survey of this.#surveys.values()) survey.dispose();
+    this.#surveys.clear();
+  }
+
+  #server(nodeId: string): AddressedServer | undefined {
+    const found = this.store.findNode(nodeId);
+    return (
+      found && this.#surveys.get(found.topology.id)?.servers.find(({ name }) => name === found.node.name)
+    );
+  }
+
+  #poll(): void {
+    clearTimeout(this.#round);
+    const viewed = [...this.#surveys.values()].filter(({ id }) => this.isLookedAt(id));
+    if (viewed.length === 0) return;
+    for (const survey of viewed) void survey.ask();
+    const servers = viewed.flatMap((survey) => survey.servers).length;
+    this.#round = setTimeout(() => this.#poll(), roundMs(this.#options.intervalMs?.() ?? 1000, servers));
+  }
+
+  #publish(): void {
+    clearTimeout(this.#gathering);
+    this.#gathering = undefined;
+    const { store } = this;
+    const all = [...this.#surveys.values()].map((survey) => survey.snapshot());
+    if (store.listed && outline(all) === outline(store.topologies))
+      for (const { id, nodes } of all) store.setNodes(id, nodes);
+    else
+      store.setTopologies(all.map((one) => ({ ...one, revision: (store.get(one.id)?.revision ?? 0) + 1 })));
+  }
+}
+
+const outline = (topologies: readonly TopologySnapshot[]): string =>
+  topologies
+    .map(({ shape, maybeSentinels, nodes }) => `${shape} ${maybeSentinels} ${nodes.map(({ id }) => id)}`)
+    .sort()
+    .join();

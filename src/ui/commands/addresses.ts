@@ -1,0 +1,177 @@
+import { type InputBoxOptions, window } from 'vscode';
+import { AccessNeeded, findByAddress } from '../../app/watch-address';
+import { Cancelled, Failure } from '../../domain/failure';
+import type { Login } from '../../domain/secrets';
+import { parseServerUrl } from '../../domain/server-url';
+import type { NotAskedReason, TopologySnapshot } from '../../domain/snapshot';
+import type { AddressAccess, AddressEntry } from '../../monitor/addresses/address-entry';
+import type { Command, CommandContext } from '../command-context';
+import { failureSentence, localize, t } from '../localize';
+import { SavedAddresses } from '../saved-addresses';
+import { withNotificationProgress } from './progress';
+import { pickUnlessSingle, quickPick } from './quick-pick';
+
+/** Asks for an address, then only for what the servers turn out to need, and shows their topology. */
+export const addServers: Command = async (context) => {
+  const monitor = addressesOf(context);
+  const { url, password } = parseServerUrl(
+    await input({
+      prompt: t(
+        'The address of a data node or a sentinel. The other servers are found from there, and only read.',
+      ),
+      placeHolder: 'redis://host:6379',
+      validateInput: urlProblem,
+    }),
+  );
+  const { user, ...entry } = url;
+  let access: AddressAccess = {
+    entry: { ...entry, allowed: [] },
+    logins: password ? [{ user, password }] : [],
+  };
+  for (;;) {
+    const found = await withNotificationProgress(
+      context.log,
+      t('Add Servers by Address'),
+      true,
+      (operation) => findByAddress(monitor, access, operation),
+    ).catch((error: unknown) => {
+      if (error instanceof AccessNeeded) return error;
+      throw error;
+    });
+    if (found instanceof AccessNeeded) {
+      access = await supply(found, access, user);
+      continue;
+    }
+    const wider = await reachPeers(found.snapshot(), access).catch((error: unknown) => {
+      found.dispose();
+      throw error;
+    });
+    if (!wider) {
+      await monitor.add(found);
+      return context.openDashboard(found.id);
+    }
+    found.dispose();
+    access = wider;
+  }
+};
+
+export const removeServers: Command = async (context, [id]) => {
+  const monitor = addressesOf(context);
+  const items = monitor.store.topologies
+    .filter((one) => id === undefined || one.id === id)
+    .map((one) => ({ label: one.name, id: one.id }));
+  await monitor.remove(
+    (await pickUnlessSingle(items, { placeHolder: t('Select the servers to stop watching') })).id,
+  );
+};
+
+function addressesOf({ sessions }: CommandContext): SavedAddresses {
+  const monitor = sessions.addresses?.monitor;
+  if (!(monitor instanceof SavedAddresses)) throw new Error('this window has no list of addresses');
+  return monitor;
+}
+
+function urlProblem(typed: string): string | undefined {
+  try {
+    parseServerUrl(typed);
+    return undefined;
+  } catch (error) {
+    if (error instanceof Failure) return failureSentence(error);
+    throw error;
+  }
+}
+
+async function input(options: InputBoxOptions): Promise<string> {
+  const typed = await window.showInputBox({
+    title: t('Add Servers by Address'),
+    ignoreFocusOut: true,
+    ...options,
+  });
+  if (typed === undefined) throw new Cancelled();
+  return typed;
+}
+
+async function askLogin(title: string, known: string | undefined): Promise<Login> {
+  const user = (
+    await input({
+      title,
+      value: known,
+      prompt: t('The user name. Leave it empty if there is only a password.'),
+    })
+  ).trim();
+  const password = await input({
+    title,
+    password: true,
+    prompt: t('The password. It is kept in VS Code’s secret storage.'),
+  });
+  return user === '' || user === 'default' ? { password } : { user, password };
+}
+
+async function chooseFile(title: string): Promise<string> {
+  const [file] = (await window.showOpenDialog({ title })) ?? [];
+  if (!file) throw new Cancelled();
+  return file.fsPath;
+}
+
+/** Asks for what the named server needs. @throws Cancelled */
+async function supply(
+  { need, what, why, choices }: AccessNeeded,
+  access: AddressAccess,
+  user: string | undefined,
+): Promise<AddressAccess> {
+  const title = localize(what);
+  const changed = (change: Partial<AddressEntry>): AddressAccess => ({
+    ...access,
+    entry: { ...access.entry, ...change },
+  });
+  if (need === 'login') return { ...access, logins: [await askLogin(title, access.logins[0]?.user ?? user)] };
+  if (need === 'masterName')
+    return changed({
+      masterName: (
+        await quickPick(
+          choices.map((label) => ({ label })),
+          { title },
+        )
+      ).label,
+    });
+  const action = need === 'serverName' ? t('Enter the Server’s Name…') : t('Choose a Certificate…');
+  if (!(await window.showWarningMessage(title, { modal: true, detail: why }, action))) throw new Cancelled();
+  if (need === 'serverName')
+    return changed({
+      sni: (await input({ prompt: t('The host name that the certificate must be for.') })).trim(),
+    });
+  if (need === 'authority')
+    return changed({ cacert: await chooseFile(t('The certificate of the authority (PEM)')) });
+  return changed({
+    cert: await chooseFile(t('Your client certificate (PEM)')),
+    key: await chooseFile(t('Its private key (PEM)')),
+  });
+}
+
+/** Asks before a password goes to servers that the user did not name. Undefined if nothing is to be tried. @throws Cancelled */
+async function reachPeers(
+  { nodes }: TopologySnapshot,
+  { entry, logins }: AddressAccess,
+): Promise<AddressAccess | undefined> {
+  const namesWith = (reason: NotAskedReason): string[] =>
+    nodes
+      .filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === reason)
+      .map(({ name }) => name);
+  const lacksConsent = namesWith('noConsent').length > 0;
+  const names = namesWith(lacksConsent ? 'noConsent' : 'noLogin');
+  if (names.length === 0) return undefined;
+  const [message, yes] = lacksConsent
+    ? [t('Send the password to these servers too?'), t('Send Password')]
+    : [t('These servers need another login'), t('Enter Password…')];
+  const detail = `${names.join(', ')}\n\n${t('The server that you named announces them. If you skip them, they are not checked.')}`;
+  const answer = await window.showWarningMessage(message, { modal: true, detail }, yes, t('Skip Them'));
+  if (!answer) throw new Cancelled();
+  if (answer !== yes) return undefined;
+  return {
+    entry: {
+      ...entry,
+      allowed: entry.allowed === 'all' ? 'all' : [...new Set([...entry.allowed, ...names])],
+    },
+    logins: lacksConsent ? logins : [...logins.slice(0, 1), await askLogin(message, undefined)],
+  };
+}

@@ -1,0 +1,56 @@
+import type { ExtensionContext } from 'vscode';
+import type { Log } from '../domain/log';
+import type { AddressAccess, AddressEntry } from '../monitor/addresses/address-entry';
+import { AddressMonitor } from '../monitor/addresses/address-monitor';
+import type { AddressSurvey } from '../monitor/addresses/address-survey';
+import { settings } from './settings';
+
+type Storage = Pick<ExtensionContext, 'workspaceState' | 'secrets'>;
+
+interface Saved {
+  readonly entry: AddressEntry;
+  /** The key of its logins in the secret storage, which all workspaces share. */
+  readonly secret?: string | undefined;
+}
+
+const KEY = 'addresses';
+
+const savedIn = ({ workspaceState }: Storage): Record<string, Saved> => workspaceState.get(KEY, {});
+
+const load = (storage: Storage): Promise<AddressAccess[]> =>
+  Promise.all(
+    Object.values(savedIn(storage)).map(async ({ entry, secret }) => ({
+      entry,
+      logins: JSON.parse((secret && (await storage.secrets.get(secret))) ?? '[]'),
+    })),
+  );
+
+/** The servers that a workspace watches by address. Not a setting: a repository must not say where passwords go. */
+export class SavedAddresses extends AddressMonitor {
+  readonly #storage: Storage;
+
+  constructor(storage: Storage, log: Log) {
+    super({ log, intervalMs: settings.pollIntervalMs, saved: () => load(storage) });
+    this.#storage = storage;
+  }
+
+  async add(survey: AddressSurvey): Promise<void> {
+    const { entry, logins } = survey.access;
+    const secret = logins.length > 0 ? `logins ${crypto.randomUUID()}` : undefined;
+    if (secret) await this.#storage.secrets.store(secret, JSON.stringify(logins));
+    await this.#replace(survey.id, { entry, secret });
+    this.show(survey);
+  }
+
+  async remove(topologyId: string): Promise<void> {
+    await this.#replace(topologyId, undefined);
+    this.hide(topologyId);
+  }
+
+  async #replace(id: string, saved: Saved | undefined): Promise<void> {
+    await this.relist();
+    const { [id]: before, ...others } = savedIn(this.#storage);
+    await this.#storage.workspaceState.update(KEY, saved ? { ...others, [id]: saved } : others);
+    if (before?.secret) await this.#storage.secrets.delete(before.secret);
+  }
+}

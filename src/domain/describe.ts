@@ -83,6 +83,8 @@ function unusualAnswer(answer: Answer): Text | undefined {
   const { syncInProgress, sync, link } = answer.replication;
   if (syncInProgress) {
     const total = sync?.totalBytes;
+    // A replica reports this also while its master refuses it.
+    if (total === 'preparing') return text('waiting for its master');
     return typeof total === 'number'
       ? text('copying, {0} %', Math.floor(((sync?.readBytes ?? 0) / total) * 100))
       : text('copying');

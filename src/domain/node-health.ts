@@ -1,5 +1,6 @@
 import { isBeingWired, knows } from './exercise/progress';
 import { formatBytes, formatDuration } from './format';
+import { fullSyncOf } from './full-sync';
 import { hearsayOf } from './hearsay';
 import { clientRefusal, writeRefusal } from './refusals';
 import { lastingLag } from './replica-lag';
@@ -95,7 +96,8 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
       if (answer.cluster?.state === 'fail') return health('warning', text('cluster down'));
       const r = answer.replication;
       if (r.role === 'master') return masterHealth(node, answer.server, snapshot);
-      if (r.syncInProgress) return health('warning', text('synchronizing with the master'));
+      if (r.syncInProgress && fullSyncOf(node, snapshot) !== 'unlisted')
+        return health('warning', text('synchronizing with the master'));
       if (r.link === 'up') return linkedHealth(node, snapshot);
       const since = r.linkDownSeconds;
       // Servers report -1 if there never was a link.

@@ -69,7 +69,7 @@ function linesOf(
       ]
     : commands.map(
         (words) =>
-          `${cli} ${words.map((word) => (word === PASSWORD ? '"${PASSWORD:?}"' : shellWord(word))).join(' ')}`,
+          `${cli} ${words.map((word) => (word === PASSWORD ? `"\${PASSWORD:?}"` : shellWord(word))).join(' ')}`,
       );
   return step.restMs ? [...lines, `sleep ${Math.ceil(step.restMs / 1000)}`] : lines;
 }

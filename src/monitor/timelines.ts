@@ -329,8 +329,9 @@ class SentinelSubscriptions {
     const wanted = new Map<string, Target>();
     for (const topology of this.#source.store.topologies) {
       if (topology.shape !== 'sentinel' || !this.#source.isLookedAt(topology.id)) continue;
-      for (const { id, intended, container } of topology.nodes) {
-        if (intended !== 'sentinel' || container?.state !== 'running') continue;
+      for (const { id, intended, container, answer } of topology.nodes) {
+        const isUp = container ? container.state === 'running' : answer.kind === 'sentinel';
+        if (intended !== 'sentinel' || !isUp) continue;
         const target = this.#source.targetTo(id);
         if (target) wanted.set(id, target);
       }

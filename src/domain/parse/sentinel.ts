@@ -1,5 +1,5 @@
+import { directivesIn } from '../config/directives';
 import type { SentinelFileEvidence } from '../evidence';
-import { configWords } from '../quoting';
 import type { SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
 
 /** Converts a flat reply [field, value, field, value …] to a map; undefined if the reply is not an array. */
@@ -83,7 +83,7 @@ export function readSentinelFile(
   content: string,
   fingerprintOf: (password: string) => string | undefined = () => undefined,
 ): SentinelFileEvidence {
-  const lines = content.split('\n').map(configWords);
+  const lines = directivesIn(content);
   const entries = lines.flatMap(([directive = '', setting = '', name = '', value = '']) =>
     directive.toLowerCase() === 'sentinel' && name !== ''
       ? { setting: setting.toLowerCase(), name, value }

@@ -12,32 +12,59 @@ import { SERVER_UID } from '../operations/create/inspect-image';
 export type CliContainer = Pick<HelperContainer, 'id' | 'release'>;
 
 /** Common commands that are never redirected. Servers accept DEBUG and MODULE only from their own container. */
-const ABOUT_THE_NODE = /^(acl|client|cluster|config|dbsize|debug|info|module|ping|role|shutdown)$/i;
+export const ABOUT_THE_NODE = /^(acl|client|cluster|config|dbsize|debug|info|module|ping|role|shutdown)$/i;
+
+const VALUE_OPTION = /^(-[adDinrtX]|--(user|pass|name|show-pushes|pattern|count|pipe-timeout))$/;
+
+/** Options that leave redis-cli reading commands line by line. */
+const SESSION_OPTION = /^(-[23ce]|--(raw|no-raw|csv|json|quoted-json|verbose|no-auth-warning))$/;
+
+const withoutValueOptions = (args: readonly string[]): string[] =>
+  args.filter((word, i) => !VALUE_OPTION.test(word) && !VALUE_OPTION.test(args[i - 1] ?? ''));
+
+/** Whether redis-cli takes its commands from its input with these arguments. */
+export const readsCommands = (args: readonly string[]): boolean =>
+  withoutValueOptions(args).every((word) => SESSION_OPTION.test(word));
 
 /**
- * Finds a container from which redis-cli can follow a node's redirections. That is the node's own, unless they lead to
- * 127.0.0.1 and its image cannot run the relay. Then it is a temporary one in the network of the engine's host, where
- * the ports are published, with the node's volume for its password and certificate.
+ * Whether redis-cli may be redirected to 127.0.0.1 and find nothing there. Starts the relay if the image can run it.
  * @param args those of redis-cli
  * @throws Failure, Cancelled
  */
-export async function cliContainerOf(
+export async function isMisled(
   engine: Engine,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   args: readonly string[],
   signal: AbortSignal,
-): Promise<CliContainer> {
-  const { id, image, ip, volumeName, cutOffFrom, publishedOn = HOST_NAME } = containerOf(node);
-  const own: CliContainer = { id, release: async () => {} };
-  const isMisled =
+): Promise<boolean> {
+  const { id, ip = '' } = containerOf(node);
+  const command = withoutValueOptions(args).find((word) => !/^(-|\d+$)/.test(word)) ?? '';
+  return (
     topology.origin === 'created' &&
     topology.nodes.some((one) => selfPeer(one)?.hostname === HOST_NAME) &&
-    !isLoopback(ip ?? '');
-  const command = args.find((word) => !/^(-|\d+$)/.test(word)) ?? '';
-  if (!isMisled || ABOUT_THE_NODE.test(command) || (await startRelay(engine, id, signal))) return own;
+    !isLoopback(ip) &&
+    !ABOUT_THE_NODE.test(command) &&
+    // This mode follows no redirections.
+    !args.includes('--pipe') &&
+    !(await startRelay(engine, id, signal))
+  );
+}
+
+/**
+ * The node's own container, or a temporary one in the network of the engine's host, where 127.0.0.1 leads to the
+ * published ports. That has the node's volume for its password and certificate.
+ * @throws Failure, Cancelled
+ */
+export async function cliContainerOf(
+  engine: Engine,
+  node: NodeSnapshot,
+  isLocal: boolean,
+  signal: AbortSignal,
+): Promise<CliContainer> {
+  const { id, image, volumeName, cutOffFrom, publishedOn = HOST_NAME } = containerOf(node);
   const isPublished = cutOffFrom === undefined && [HOST_NAME, '0.0.0.0', ''].includes(publishedOn);
-  if (!isPublished || volumeName === undefined) return own;
+  if (isLocal || !isPublished || volumeName === undefined) return { id, release: async () => {} };
   const volume = { name: volumeName, target: DATA_DIR, readOnly: false };
   const options = { image, script: 'cat >/dev/null', volume, user: String(SERVER_UID), hostNetwork: true };
   return holdContainer(engine, options, undefined, signal);

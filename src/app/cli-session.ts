@@ -3,7 +3,8 @@ import { type ContainerTerminal, openTerminal } from '../docker/terminal';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { type CliContainer, cliContainerOf } from './cli-container';
+import { type CliContainer, cliContainerOf, isMisled, readsCommands } from './cli-container';
+import { CliTypist } from './cli-typist';
 import { type CliLogin, cliCommand, foundCliCommand, READY_FOR_PASSWORD } from './redis-cli';
 
 interface TerminalSize {
@@ -20,6 +21,8 @@ interface CliSessionOptions {
   readonly entrance: CliLogin | undefined;
   /** More arguments for redis-cli. */
   readonly args?: readonly string[];
+  /** How it appears in CLIENT LIST, until it connects anew. */
+  readonly clientName?: string;
   onData(text: string): void;
   /** The exit code is undefined if the engine could not report it. */
   onEnd(exitCode: number | undefined): void;
@@ -34,12 +37,24 @@ export class CliSession {
   /** Output received before the program asks for its password. */
   #heard = '';
   #handedOver = false;
+  readonly #typist = new CliTypist(
+    (keys) => this.#terminal?.write(keys),
+    (output) => this.options.onData(output),
+  );
 
-  constructor(private readonly options: CliSessionOptions) {}
+  constructor(private readonly options: CliSessionOptions) {
+    // Only the newest versions of redis-cli have an option for this.
+    if (options.clientName) this.#typist.runHidden(`CLIENT SETNAME ${options.clientName}`);
+  }
+
+  /** Types a line at the next empty prompt, and leaves Enter to the user. */
+  suggest(line: string): void {
+    this.#typist.suggest(line);
+  }
 
   handleInput(data: string): void {
     // Anything typed before the password is sent would become part of it.
-    if (!this.options.entrance?.login || this.#handedOver) this.#terminal?.write(data);
+    if (!this.options.entrance?.login || this.#handedOver) this.#typist.fromUser(data);
   }
 
   setDimensions(size: TerminalSize): void {
@@ -49,7 +64,9 @@ export class CliSession {
 
   async close(): Promise<void> {
     this.#closed.abort();
-    this.#terminal?.close();
+    await this.#terminal
+      ?.close()
+      .catch((error: unknown) => this.options.log.warn(`ending redis-cli: ${errorMessage(error)}`));
     await this.#release();
   }
 
@@ -62,7 +79,16 @@ export class CliSession {
       ...(entrance ? foundCliCommand(node, cluster, entrance) : cliCommand(node, cluster)),
       ...args,
     ];
-    const container = await cliContainerOf(engine, topology, node, args, this.#closed.signal);
+    const misled = await isMisled(engine, topology, node, args, this.#closed.signal);
+    // A prompt stays in the node's container, for DEBUG and MODULE.
+    const isLocal = !misled || readsCommands(args);
+    if (misled && isLocal)
+      this.#typist.detours = new Map(
+        topology.nodes.flatMap(({ id, port, container }) =>
+          id !== node.id && container?.ip ? [[port, container.ip]] : [],
+        ),
+      );
+    const container = await cliContainerOf(engine, node, isLocal, this.#closed.signal);
     this.#container = container;
     const terminal = await openTerminal(engine, container.id, command, {
       signal: this.#closed.signal,
@@ -87,7 +113,7 @@ export class CliSession {
   /** Shows the program's output, except for its request for the password, which is answered here. */
   #show(data: string): void {
     if (!this.options.entrance?.login || this.#handedOver) {
-      this.options.onData(data);
+      this.#typist.fromProgram(data);
     } else {
       this.#heard += data;
       this.#handOver();
@@ -100,7 +126,7 @@ export class CliSession {
     if (!login || after === undefined || !this.#terminal || this.#handedOver) return;
     this.#handedOver = true;
     this.#terminal.write(`${login.password}\n`);
-    this.options.onData(before + after);
+    this.#typist.fromProgram(before + after);
   }
 
   async #fit(terminal: ContainerTerminal): Promise<void> {

@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import { type ExecStreams, execWithStreams } from '../docker/exec-streams';
 import { USERS_FILE } from '../domain/create/acl';
 import { DATA_DIR } from '../domain/create/plan-topology';
@@ -6,7 +7,8 @@ import type { Login } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { TlsFilePaths } from '../monitor/discovery/configuration';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { cliContainerOf } from './cli-container';
+import { cliContainerOf, isMisled, readsCommands } from './cli-container';
+import { runInTurns } from './cli-turns';
 
 /**
  * Runs in a container with the node's volume. The password goes from the node's files, which only the server and root can read,
@@ -128,10 +130,17 @@ export async function runRedisCli(
   const command = entrance ? foundCliCommand(node, cluster, entrance, READING) : cliCommand(node, cluster);
   const firstInput = entrance?.login && `${entrance.login.password}\n`;
   const engine = await monitor.connect();
-  const container = await cliContainerOf(engine, topology, node, args, streams.signal);
-  try {
-    return await execWithStreams(engine, container.id, [...command, ...args], streams, firstInput);
-  } finally {
-    await container.release();
-  }
+  const { stdin, signal } = streams;
+  const run = async (isLocal: boolean, input: Readable | undefined): Promise<number> => {
+    const { id, release } = await cliContainerOf(engine, node, isLocal, signal);
+    return execWithStreams(
+      engine,
+      id,
+      [...command, ...args],
+      { ...streams, stdin: input },
+      firstInput,
+    ).finally(release);
+  };
+  const misled = await isMisled(engine, topology, node, args, signal);
+  return misled && stdin && readsCommands(args) ? runInTurns(stdin, signal, run) : run(!misled, stdin);
 }

@@ -1,16 +1,18 @@
+import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { errorMessage } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
+import { exec as run } from './exec';
 
 /** A program in a container, attached to a terminal. */
 export interface ContainerTerminal {
   write(data: string): void;
   /** @throws Failure, also if the program has exited. */
   resize(columns: number, rows: number): Promise<void>;
-  /** Hangs up. The program exits when it next reads or writes. */
-  close(): void;
+  /** Ends the program, which the engine would keep running after a mere hangup. @throws Failure */
+  close(): Promise<void>;
 }
 
 interface TerminalOptions {
@@ -23,6 +25,9 @@ interface TerminalOptions {
   onEnd(exitCode: number | undefined): void;
 }
 
+/** Ends the processes that have a variable in their environment. The engine has no request for ending an exec. */
+const END_MARKED = 'for p in $(grep -ls "$0" /proc/[0-9]*/environ | cut -d/ -f3); do kill "$p"; done';
+
 /**
  * Runs a program in a running container with a terminal, as `docker exec -it` does.
  * @throws Failure, Cancelled.
@@ -34,11 +39,12 @@ export async function openTerminal(
   options: TerminalOptions,
 ): Promise<ContainerTerminal> {
   const what = text('"{0}" could not be run in container {1}', command[0] ?? '', shortContainerId(id));
+  const mark = `TOPOLOGY_LAB_TERMINAL=${randomUUID()}`;
   const open = async (abortSignal: AbortSignal) => {
     const exec = await engine.docker.getContainer(id).exec({
       ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true },
       Cmd: [...command],
-      Env: ['TERM=xterm-256color', 'LANG=C.UTF-8'],
+      Env: ['TERM=xterm-256color', 'LANG=C.UTF-8', mark],
       abortSignal,
     });
     const stream: Duplex = await exec.start({ hijack: true, stdin: true, Tty: true });
@@ -71,9 +77,12 @@ export async function openTerminal(
       request(engine, text('The terminal could not be resized'), async (abortSignal) => {
         await exec.resize({ h: rows, w: columns, abortSignal });
       }),
-    close: () => {
+    close: async () => {
+      if (over) return void stream.destroy();
       over = true;
-      stream.destroy();
+      // Ctrl+C also arrives if our process is about to exit, or the container is paused.
+      stream.write('\x03');
+      await run(engine, id, ['sh', '-c', END_MARKED, mark]).finally(() => stream.destroy());
     },
   };
 }

@@ -1,9 +1,18 @@
-import { EventEmitter, type Pseudoterminal, type TerminalDimensions } from 'vscode';
+import {
+  EventEmitter,
+  type Pseudoterminal,
+  type Terminal,
+  type TerminalDimensions,
+  ThemeIcon,
+  window,
+} from 'vscode';
 import { CliSession } from '../app/cli-session';
 import type { CliLogin } from '../app/redis-cli';
 import type { Engine } from '../docker/engine';
+import { isLoopback } from '../domain/addresses';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
+import { TERMINAL_NAME } from '../domain/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { containerOf } from '../domain/topology';
 import { t } from './localize';
@@ -18,6 +27,8 @@ export class NodeTerminal implements Pseudoterminal {
   readonly onDidWrite = this.#writes.event;
   readonly onDidClose = this.#closes.event;
   readonly #session: CliSession;
+  /** Whether redis-cli has exited, or could not be started. */
+  hasEnded = false;
 
   constructor(
     engine: Engine,
@@ -28,19 +39,33 @@ export class NodeTerminal implements Pseudoterminal {
   ) {
     this.#session = new CliSession({
       ...{ engine, topology, node, log, entrance },
+      clientName: TERMINAL_NAME,
       onData: (data) => this.#writes.fire(data),
       // On success the terminal closes; otherwise it stays open, so that the last output can be read.
-      onEnd: (code) =>
-        code === 0 ? this.#closes.fire(0) : this.#writes.fire(`\r\n${t('redis-cli ended.')}\r\n`),
+      onEnd: (code) => {
+        this.hasEnded = true;
+        if (code === 0) this.#closes.fire(0);
+        else this.#writes.fire(`\r\n${t('redis-cli ended.')}\r\n`);
+      },
     });
   }
 
   open(size: TerminalDimensions | undefined): void {
+    const { name, ip } = containerOf(this.node);
+    // The prompt says 127.0.0.1, which is the one address that other nodes must not be given.
+    if (ip && !isLoopback(ip))
+      this.#writes.fire(
+        `${t('This is {0}. Its address for other nodes is {1}.', name, `${ip}:${this.node.port}`)}\r\n`,
+      );
     this.#session.open(size).catch((error: unknown) => {
-      const { name } = containerOf(this.node);
+      this.hasEnded = true;
       this.log.error(`terminal in ${name}: ${errorMessage(error)}`);
       this.#writes.fire(`${t('redis-cli could not be opened in {0}: {1}', name, errorMessage(error))}\r\n`);
     });
+  }
+
+  suggest(line: string): void {
+    this.#session.suggest(line);
   }
 
   handleInput(data: string): void {
@@ -56,4 +81,21 @@ export class NodeTerminal implements Pseudoterminal {
     this.#writes.dispose();
     this.#closes.dispose();
   }
+}
+
+/** By node id. */
+const terminals = new Map<string, { readonly terminal: Terminal; readonly pty: NodeTerminal }>();
+
+/** Shows a node's terminal. A new one is opened only if the node has none in which redis-cli still runs. */
+export function showTerminal({ id, name }: NodeSnapshot, create: () => NodeTerminal): NodeTerminal {
+  for (const [key, { terminal }] of terminals) if (terminal.exitStatus) terminals.delete(key);
+  let open = terminals.get(id);
+  if (!open || open.pty.hasEnded) {
+    open?.terminal.dispose();
+    const pty = create();
+    open = { pty, terminal: window.createTerminal({ name, pty, iconPath: new ThemeIcon('database') }) };
+    terminals.set(id, open);
+  }
+  open.terminal.show();
+  return open.pty;
 }

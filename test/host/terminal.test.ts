@@ -1,9 +1,16 @@
 import { strict as assert } from 'node:assert';
+import { commands, window } from 'vscode';
 import { READY_FOR_PASSWORD } from '../../src/app/redis-cli';
+import { exec } from '../../src/docker/exec';
 import { silentLog } from '../../src/domain/log';
 import type { OperationContext } from '../../src/domain/operation-context';
+import { TERMINAL_NAME } from '../../src/domain/parse/client-list';
+import { programName } from '../../src/domain/programs/program-impact';
 import { defaultSpec } from '../../src/domain/spec';
+import { text } from '../../src/domain/text';
+import { containerOf } from '../../src/domain/topology';
 import type { TestApi } from '../../src/extension';
+import { connectedPrograms } from '../../src/monitor/connected-programs';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/remove-topology';
 import { NodeTerminal } from '../../src/ui/redis-cli-terminal';
@@ -62,6 +69,33 @@ describe('redis-cli in a terminal', function () {
     terminal.handleInput('exit\r');
     await eventually('the terminal closes', () => code === 0, { instead: () => `${code} ${shown}` });
     terminal.close();
+  });
+
+  it('is one for each node, listed as the user’s terminal, and ended when closed @all', async () => {
+    const node = api.monitor.store.get(id)?.nodes[1];
+    assert.ok(node);
+    const open = (...args: unknown[]) =>
+      commands.executeCommand('redisTopologyLab.openCli', node.id, ...args);
+    const terminals = () => window.terminals.filter(({ name }) => name === node.name);
+    const clients = async () =>
+      String(await (await api.monitor.connectionTo(node.id)).run(['CLIENT', 'LIST']));
+    await Promise.all([open({ line: 'SUBSCRIBE news' }), open()]);
+    await eventually('it has a name', async () => (await connectedPrograms(api.monitor, [node])).length > 0);
+    assert.deepEqual((await connectedPrograms(api.monitor, [node])).map(programName), [
+      text('your terminal'),
+    ]);
+    assert.equal(terminals().length, 1);
+    // Ctrl+C alone would only take a subscriber back to the prompt.
+    terminals()[0]?.sendText('');
+    await eventually('it subscribes', async () => (await clients()).includes(' sub=1 '));
+    terminals()[0]?.dispose();
+    const engine = await api.monitor.connect();
+    const running = ['sh', '-c', `grep -lsa 'redis-cli.-p.${node.port}.$' /proc/[0-9]*/cmdline`];
+    await eventually(
+      'redis-cli ends',
+      async () => (await exec(engine, containerOf(node).id, running)).stdout === '',
+    );
+    await eventually('its connection is gone', async () => !(await clients()).includes(TERMINAL_NAME));
   });
 
   it('is handed a password that does not stand in its container, and shows none of it', async () => {

@@ -1,6 +1,9 @@
 /** How all connections of this extension introduce themselves to servers (`CLIENT SETNAME`). */
 export const OWN_CLIENT_NAME = 'redis-topology-lab';
 
+/** The name of redis-cli in a terminal of the editor. It counts as one of the user's programs. */
+export const TERMINAL_NAME = 'editor-terminal';
+
 /**
  * A connection as its server lists it. Contains no keys or arguments: `CLIENT LIST` only has the name of the last command.
  */

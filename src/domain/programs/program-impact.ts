@@ -1,4 +1,5 @@
 import { formatCount, formatDuration } from '../format';
+import { TERMINAL_NAME } from '../parse/client-list';
 import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
@@ -91,6 +92,7 @@ export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
 export function programName({ name, library, host }: ProgramIdentity): Text | string {
   const queue = bullQueueOf(name)?.queue;
   if (queue !== undefined) return text('BullMQ queue {0}', queue);
+  if (name === TERMINAL_NAME) return text('your terminal');
   if (name !== '') return name;
   return library === ''
     ? text('unnamed program at {0}', host)

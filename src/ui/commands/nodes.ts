@@ -1,4 +1,4 @@
-import { env, ThemeIcon, window } from 'vscode';
+import { env, window } from 'vscode';
 import { type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../../app/node-actions';
 import { proposeActionOn } from '../../app/proposals/nodes';
 import { cliLoginOf } from '../../app/redis-cli';
@@ -9,7 +9,7 @@ import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
-import { NodeTerminal } from '../redis-cli-terminal';
+import { NodeTerminal, showTerminal } from '../redis-cli-terminal';
 import { settings } from '../settings';
 import { confirm } from './confirm';
 import { pickDiscoveredNodes, pickNodes } from './pick';
@@ -65,7 +65,7 @@ export const showLogs: Command = async (from, args) => {
 
 export const showLog: Command = async (context) => context.showLog();
 
-/** Opens redis-cli in a node's container, connected to the node and logged in. */
+/** Shows redis-cli in a node's container, logged in. A second argument `{ line }` is typed at its prompt. */
 export const openCli: Command = async (from, args) => {
   const which = text('Select a node to open redis-cli in');
   const { context, chosen } = await pickNodes(from, args, which, 'reachable');
@@ -73,8 +73,9 @@ export const openCli: Command = async (from, args) => {
   const [{ node, topology }] = chosen;
   const engine = await monitor.connect();
   const entrance = await cliLoginOf(monitor, topology, node);
-  const pty = new NodeTerminal(engine, topology, node, log, entrance);
-  window.createTerminal({ name: node.name, pty, iconPath: new ThemeIcon('database') }).show();
+  const terminal = showTerminal(node, () => new NodeTerminal(engine, topology, node, log, entrance));
+  const { line }: { line?: unknown } = Object(args[1]);
+  if (typeof line === 'string') terminal.suggest(line);
 };
 
 /**

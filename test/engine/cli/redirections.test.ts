@@ -15,7 +15,7 @@ describe.each([
   ['redis:8.0', '--auth password'],
   ['valkey/valkey:9.1', '--auth users --tls'],
 ])('the default cluster of %s with %s', (image, options) => {
-  test('redis-cli follows redirections for a command, for piped input and on a terminal', async () => {
+  test('redis-cli follows redirections and runs DEBUG: for a command, for piped input and on a terminal', async () => {
     const { name, firstPort } = await bed.spec('cluster', image);
     const wanted = `--shape cluster --replicas 0 --image ${image} --port ${firstPort} ${options} --json`;
     const { id } = JSON.parse(await succeed('up', name, ...wanted.split(' ')));
@@ -25,6 +25,11 @@ describe.each([
     expect(piped.stdout.match(/^=.$/gm)).toEqual(['=a', '=b', '=c']);
     // Servers allow this only from their own container.
     expect(await succeed('cli', name, 'DEBUG', 'SLEEP', '0')).toBe('OK\n');
+    const repliesTo = async (input: string): Promise<string> =>
+      (await startWithInput(input, ['cli', name]).ended).stdout.replace(/^->.*\n/gm, '');
+    expect(await repliesTo('DEBUG SLEEP 0\nGET a\nGET b\ndebug sleep 0')).toBe('OK\n=a\n=b\nOK\n');
+    expect(await repliesTo('MULTI\nGET b\nDEBUG SLEEP 0\nEXEC\n')).toBe('OK\nQUEUED\nQUEUED\n=b\nOK\n');
+    expect(await repliesTo('GET b\nquit\nDEBUG SLEEP 0\nGET a\n')).toBe('=b\n');
 
     await bed.monitor.refresh();
     const topology = await bed.monitor.askAll(id);
@@ -45,8 +50,21 @@ describe.each([
     await session.open({ columns: 100, rows: 24 });
     const soon = { timeout: 30_000 };
     await expect.poll(() => shown, soon).toContain('> ');
-    session.handleInput('GET a\r');
-    await expect.poll(() => shown, soon).toMatch(/"=a".*> /s);
+    for (const [command, reply] of [
+      ['DEBUG SLEEP 0', 'OK'],
+      ['APPEND a !', '(integer) 3'],
+      ['GET c', '"=c"'],
+      ['GET a', '"=a!"'],
+      ['GET b', '"=b"'],
+      ['DEBUG SLEEP 0', 'OK'],
+    ]) {
+      shown = '';
+      session.handleInput(`${command}\r`);
+      await expect
+        .poll(() => shown.split(`\n${reply}\r\n`)[1] ?? shown.replaceAll('>', ''), soon)
+        .toContain('> ');
+      expect(shown).not.toContain('Could not connect');
+    }
     session.handleInput('exit\r');
     await expect.poll(() => exitCode, soon).toBe(0);
     const all = await engine.docker.listContainers({ all: true });

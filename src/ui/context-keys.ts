@@ -42,10 +42,11 @@ export function keepContextKeys(
     set('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engine));
     set(
       'redisTopologyLab.empty',
-      sessions.all.every(
-        ({ monitor: { store } }) =>
-          store.engine.kind === 'ready' && store.listed && store.topologies.length === 0,
-      ),
+      !sessions.addresses?.monitor.store.topologies.length &&
+        sessions.all.every(
+          ({ monitor: { store } }) =>
+            store.engine.kind === 'ready' && store.listed && store.topologies.length === 0,
+        ),
     );
     set('redisTopologyLab.can', [...possibleNow(sessions, migrations)].sort().join(' '));
   };
@@ -64,9 +65,12 @@ export function keepContextKeys(
 }
 
 /** The actions that are possible on at least one topology, node or other item. */
-function possibleNow(sessions: EngineSessions, migrations: Application['migrations']): ReadonlySet<string> {
+export function possibleNow(
+  sessions: EngineSessions,
+  migrations: Application['migrations'],
+): ReadonlySet<string> {
   const states = migrations.running.map((id) => migrations.of(id)?.state);
-  const stores = sessions.all
+  const stores = sessions.shown
     .map(({ monitor }) => monitor.store)
     .filter(({ engine }) => engine.kind === 'ready');
   const topologies = stores.flatMap((store) => store.topologies);
@@ -79,7 +83,9 @@ function possibleNow(sessions: EngineSessions, migrations: Application['migratio
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
     ...(stores.some(({ saved }) => saved.length > 0) ? ['saved'] : []),
-    ...(stores.some(({ hasUnfinishedBackups }) => hasUnfinishedBackups) ? ['unfinishedBackup'] : []),
+    ...(stores.some(({ saved, hasUnfinishedBackups }) => saved.length > 0 || hasUnfinishedBackups)
+      ? ['deletableBackup']
+      : []),
     ...(sessions.several ? ['hideable'] : []),
     ...(states.length > 0 ? ['migrating'] : []),
     ...(states.some((state) => state !== 'paused') ? ['pausableMigration'] : []),

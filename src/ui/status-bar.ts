@@ -67,7 +67,8 @@ export class StatusBar implements Disposable {
 
   #update(): void {
     // The state of topologies on an engine that is not responding is unknown.
-    const told = this.#sessions.topologies
+    const told = this.#sessions.shown
+      .flatMap((session) => this.#sessions.topologiesOf(session).map((topology) => ({ session, topology })))
       .filter(({ session }) => session.monitor.store.engine.kind === 'ready')
       .map((one) => this.#tell(one));
     const worst = WORST_FIRST.find((level) => told.some((one) => one.level === level));

@@ -104,7 +104,8 @@ journey(
       await seeRow(workbench, hand.name('locked'), 'healthy');
       await workbench.chooseFromMenu(rowOf(workbench, hand.name('locked')), 'Ignore Container');
       await rowOf(workbench, hand.name('locked')).first().waitFor({ state: 'detached' });
-      await workbench.runCommand('Show Ignored Containers…');
+      await workbench.runCommand('Redis Topologies: Docker Contexts and Engines…');
+      await workbench.quickInput.choose('Show Ignored Containers…');
       await workbench.page.locator('.quick-input-widget:visible .quick-input-list-row').first().waitFor();
       await picture('4-ignored');
       await workbench.page.locator('.quick-input-widget:visible .quick-input-list-row').first().click();

@@ -85,7 +85,8 @@ journey(
     await workbench.answerDialog(`Remove ${name}?`, 'Remove');
     await ground.gone(name);
 
-    await workbench.runCommand('Redis Topologies: Delete Backups…');
+    await workbench.runCommand('Redis Topologies: Back Up, Restore or Import Data…');
+    await workbench.quickInput.choose('Delete Backups…');
     await quickInput.row(kept).waitFor();
     await quickInput.choose(kept);
     await quickInput.widget.getByText('1 Selected').waitFor();

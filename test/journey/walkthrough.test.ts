@@ -3,7 +3,13 @@ import type { Workbench } from '../lab/editor/workbench';
 import { journey } from './journey';
 import { setTheme } from './theme';
 
-const STEPS = ['Create a topology', 'Watch its nodes', 'Break something', 'Repair it'] as const;
+const STEPS = [
+  'Create a topology',
+  'Watch its nodes',
+  'Break something',
+  'Repair it',
+  'Build one by hand',
+] as const;
 
 /** How wide the picture of the open step is drawn; the editor makes it anew with every step. */
 async function pictureWidth(workbench: Workbench): Promise<number> {

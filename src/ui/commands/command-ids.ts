@@ -75,6 +75,13 @@ export const COMMAND_IDS = [
   'redisTopologyLab.startTraffic',
   'redisTopologyLab.chooseTraffic',
   'redisTopologyLab.removeTraffic',
+  'redisTopologyLab.nodeCommands',
+  'redisTopologyLab.slotCommands',
+  'redisTopologyLab.changeCommands',
+  'redisTopologyLab.connectCommands',
+  'redisTopologyLab.dataCommands',
+  'redisTopologyLab.exportCommands',
+  'redisTopologyLab.engineCommands',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

@@ -17,6 +17,7 @@ import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuilt
 import { doExerciseStepCommand, endExerciseCommand, startExerciseCommand } from './exercise';
 import { exportTopology } from './export';
 import { failoverCommand } from './failover';
+import { GROUPS, groupCommand } from './groups';
 import {
   cancelMigrationCommand,
   continueMigrationCommand,
@@ -145,4 +146,11 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.startTraffic': startTrafficCommand,
   'redisTopologyLab.chooseTraffic': chooseTrafficCommand,
   'redisTopologyLab.removeTraffic': removeTrafficCommand,
+  'redisTopologyLab.nodeCommands': groupCommand(GROUPS.nodeCommands),
+  'redisTopologyLab.slotCommands': groupCommand(GROUPS.slotCommands),
+  'redisTopologyLab.changeCommands': groupCommand(GROUPS.changeCommands),
+  'redisTopologyLab.connectCommands': groupCommand(GROUPS.connectCommands),
+  'redisTopologyLab.dataCommands': groupCommand(GROUPS.dataCommands),
+  'redisTopologyLab.exportCommands': groupCommand(GROUPS.exportCommands),
+  'redisTopologyLab.engineCommands': groupCommand(GROUPS.engineCommands),
 };

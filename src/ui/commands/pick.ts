@@ -44,17 +44,15 @@ export async function pickTopology(
   able: TopologyCapability,
 ): Promise<PickedTopology> {
   const { monitor } = from;
-  await ensureListed(monitor);
   const [id] = args;
   if (typeof id === 'string') {
+    if (monitor !== from.sessions.addresses?.monitor) await ensureListed(monitor);
     const topology = existing(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
     return { context: from, topology };
   }
   assertRowExists(args);
   const several = monitor.beside.length > 0;
-  const candidates = topologiesToPick(monitor).filter(({ topology }) =>
-    topologyCapabilities(topology).includes(able),
-  );
+  const candidates = await topologiesThatAre(from, able);
   if (candidates.length === 0) throw new Failure(text('No topology is available for this command.'));
   const items = candidates.map(({ topology, on }) => ({
     label: topology.name,
@@ -73,6 +71,23 @@ export async function pickTopology(
     matchOnDescription: true,
   });
   return { context: from.at(chosen.topology.id), topology: chosen.topology };
+}
+
+/** Servers that are watched by address are offered even if no engine can be reached. @throws Failure */
+async function topologiesThatAre(
+  { monitor, sessions }: CommandContext,
+  able: TopologyCapability,
+): Promise<readonly Somewhere[]> {
+  const on = able === 'showable' || able === 'addressed' ? sessions.addresses?.monitor : undefined;
+  if (on && !on.store.listed) await on.relist();
+  const addressed = on?.store.topologies.map((topology) => ({ topology, on })) ?? [];
+  await ensureListed(monitor).catch((error: unknown) => {
+    if (addressed.length === 0) throw error;
+  });
+  const all = [...allTopologies(monitor), ...addressed].filter(({ topology }) =>
+    topologyCapabilities(topology).includes(able),
+  );
+  return selectedFirst(all, ({ topology }) => isSelected(topology.id));
 }
 
 const topologiesToPick = (monitor: EngineMonitor): readonly Somewhere[] =>
@@ -175,6 +190,8 @@ export async function pickDiscoveredNodes(
  */
 export async function chooseEngine(from: CommandContext, args: readonly unknown[]): Promise<CommandContext> {
   const { sessions } = from;
+  // VS Code passes the focused row to the buttons above the tree, and nothing can be created among addresses.
+  if (from.monitor === sessions.addresses?.monitor) return chooseEngine(from.at(sessions.main.id), []);
   if (!sessions.several || sessions.of(args[0])) return from;
   const selected = sessions.of(selectedRow());
   const items = selectedFirst(sessions.all, (session) => session === selected).map((session) => {

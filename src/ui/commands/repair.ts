@@ -1,12 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { env, type MessageItem, window, workspace } from 'vscode';
-import { diagnoseTopology } from '../../app/diagnose';
+import { type Diagnosis, diagnoseTopology } from '../../app/diagnose';
 import { proposeRepair } from '../../app/proposals/repair';
 import { planRepair, type RepairResult, verifyTopology } from '../../app/repair';
 import { verifyDocument } from '../../app/reports/operation-reports';
 import { reportOf } from '../../app/survey';
-import { Cancelled, existing, Failure } from '../../domain/failure';
-import { evaluateNow } from '../../domain/findings/evaluate-rules';
+import { Cancelled, Failure } from '../../domain/failure';
 import {
   causesIn,
   currentFinding,
@@ -74,19 +72,20 @@ export async function mayWrite({ name, shape }: TopologySnapshot): Promise<boole
   return answer === write;
 }
 
+const diagnoseNow = (context: CommandContext, id: string): Promise<Diagnosis> =>
+  withViewProgress(context.log, async () => {
+    await context.monitor.askAll(id);
+    return diagnoseTopology(context, id);
+  });
+
 /** Copies everything known about a topology and its findings as Markdown, without secrets. */
 export const copyDiagnosis: Command = async (from, args) => {
   const which = text('Select a topology to copy its diagnostics');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'showable');
-  await context.monitor.askAll(chosen.id);
-  const diagnosis = await withViewProgress(context.log, () => diagnoseTopology(context, chosen.id));
+  const diagnosis = await diagnoseNow(context, chosen.id);
   await env.clipboard.writeText(reportOf(context, diagnosis, translate));
   window.setStatusBarMessage(t('Copied the diagnostics of {0}', chosen.name), 3000);
 };
-
-const LOOKS = 3;
-
-const BETWEEN_MS = 700;
 
 /**
  * Repairs a finding: the one whose id is the second argument, or one that the user picks. The user sees which commands
@@ -96,7 +95,9 @@ export const fixCommand: Command = async (from, args) => {
   const which = text('Select what to repair');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'showable');
   const wanted = args[1];
-  const { topology, found } = await currentFindings(context, chosen.id, wanted);
+  // The dashboard shows their repairs as commands to copy.
+  if (chosen.origin === 'address') return context.openDashboard(chosen.id);
+  const { topology, findings: found } = await diagnoseNow(context, chosen.id);
   const finding = await chooseFinding(topology, found, wanted);
   if (!finding) {
     const dashboard = offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', topology.id);
@@ -123,27 +124,6 @@ function resultMessage({ resolved, summary, remaining, unchecked }: RepairResult
   if (resolved) return t('{0}. The problem is resolved.', summary);
   const left = [...causesIn(remaining).map(({ what }) => what), ...unchecked];
   return t('{0}: {1}', summary, left.map(localize).join('; '));
-}
-
-/**
- * The current findings. A node or the engine may fail to answer just now, which hides a finding that was there a second
- * ago, so it only counts as gone after several attempts.
- */
-async function currentFindings(
-  { monitor, diagnostics }: CommandContext,
-  topologyId: string,
-  wanted: unknown,
-) {
-  for (let look = 1; ; look++) {
-    await monitor.askAll(topologyId);
-    await diagnostics.examine(topologyId);
-    const topology = existing(diagnostics.examined(topologyId));
-    const found = evaluateNow(topology, monitor.now());
-    const isThere =
-      typeof wanted !== 'string' || currentFinding(repairableFindings(found), wanted) !== undefined;
-    if (isThere || look === LOOKS) return { topology, found };
-    await sleep(BETWEEN_MS);
-  }
 }
 
 /**

@@ -88,7 +88,10 @@ async function whatStays(monitor: EngineMonitor, topologyId: string): Promise<Te
 /** Lists and queries everything on all engines again. Reconnects to those that were lost. */
 export const refresh: Command = ({ log, sessions }) =>
   withViewProgress(log, async () => {
-    await Promise.all(sessions.all.map(({ monitor }) => again(monitor)));
+    await Promise.all([
+      sessions.addresses?.monitor.refresh(),
+      ...sessions.all.map(({ monitor }) => again(monitor)),
+    ]);
   });
 
 /** Does the same for the engine on whose row it was invoked. */

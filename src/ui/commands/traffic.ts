@@ -22,10 +22,16 @@ export const startTrafficCommand: Command = async (from, args) => {
   await start(context, topology, DEFAULT_TRAFFIC);
 };
 
-/** Asks for a rate and a pattern, and starts or changes the sample traffic. */
+/** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
 export const chooseTrafficCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
-  const rate = await chooseRate();
+  const { nodes } = await context.monitor.query(topology.id);
+  const rate = await chooseRate(
+    nodes.some(
+      ({ answer }) => answer.kind === 'data' && (answer.server.sampleTraffic || answer.server.hasSampleData),
+    ),
+  );
+  if (rate === 'remove') return removeTrafficCommand(context, [topology.id]);
   const { hotKey } = await quickPick(
     [
       { label: t('Even'), description: t('All keys are used equally often'), hotKey: false },
@@ -46,11 +52,12 @@ export const removeTrafficCommand: Command = async (from, args) => {
   window.setStatusBarMessage(localize(describeRemoval(removed)), 5000);
 };
 
-async function chooseRate(): Promise<number> {
-  const { rate } = await quickPick<{ label: string; rate?: number }>(
+async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
+  const { rate } = await quickPick<{ label: string; rate?: number | 'remove' }>(
     [
       ...RATES.map((one) => ({ label: t('{0} per second', formatCount(one)), rate: one })),
       { label: t('Another rate…') },
+      ...(canRemove ? [{ label: t('Stop and Remove'), rate: 'remove' as const }] : []),
     ],
     { placeHolder: t('Select how many commands to send') },
   );

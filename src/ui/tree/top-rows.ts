@@ -2,14 +2,20 @@ import { env } from 'vscode';
 import { type Backup, totalBytes, totalKeys } from '../../domain/backup';
 import type { Failure } from '../../domain/failure';
 import { formatBytes, formatCount } from '../../domain/format';
+import type { Level } from '../../domain/snapshot';
 import type { EngineSession, EngineSessions } from '../../monitor/engine-sessions';
 import type { EngineStatus } from '../../monitor/store';
+import type { CommandId } from '../commands/command-ids';
 import { failureSentence, localize, t } from '../localize';
 import { escapeMarkdown, healthWord, markdownTable, type Row, topologyRow } from './topology-rows';
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
 export function topRows(sessions: EngineSessions): readonly Row[] {
-  if (!sessions.several) return onlyEngine(sessions);
+  const addressed = sessions.addresses ? topologyRows(sessions, sessions.addresses) : [];
+  return sessions.several ? [...engineRows(sessions), ...addressed] : onlyEngine(sessions, addressed);
+}
+
+function engineRows(sessions: EngineSessions): readonly Row[] {
   return sessions.all.map((session) => {
     const { store, endpoint } = session.monitor;
     const shown = {
@@ -31,13 +37,40 @@ export function topRows(sessions: EngineSessions): readonly Row[] {
  * VS Code shows the welcome text only if there are no rows. Backups take its place while the engine is ready: if they
  * left with the last topology, they would seem lost.
  */
-function onlyEngine(sessions: EngineSessions): readonly Row[] {
+function onlyEngine(sessions: EngineSessions, addressed: readonly Row[]): readonly Row[] {
   const { engine, saved: backups } = sessions.main.monitor.store;
   const topologies = topologyRows(sessions, sessions.main);
-  if (topologies.length === 0 && engine.kind !== 'ready') return topologies;
-  const rows = [...topologies, ...savedDataRows(sessions.main.id, backups)];
+  if (topologies.length === 0 && engine.kind !== 'ready') {
+    if (addressed.length === 0 || engine.kind !== 'unavailable') return addressed;
+    // Whoever only watches addresses may not have Docker at all.
+    return [...addressed, engineLostRow(engine.name, engine.failure, 'off')];
+  }
+  const welcome = topologies.length === 0 && backups.length > 0 ? welcomeRows() : [];
+  const rows = [...topologies, ...addressed, ...welcome, ...savedDataRows(sessions.main.id, backups)];
   return engine.kind === 'unavailable' ? [engineLostRow(engine.name, engine.failure), ...rows] : rows;
 }
+
+/** The buttons of the welcome text, for when backups have taken its place. */
+const welcomeRows = (): Row[] => [
+  commandRow('redisTopologyLab.createTopology', t('Create Topology…'), 'add'),
+  commandRow('redisTopologyLab.startExercise', t('Start Exercise…'), 'mortar-board'),
+];
+
+const commandRow = (command: CommandId, title: string, icon: string): Row => ({
+  id: `#${command}`,
+  view: {
+    label: title,
+    description: undefined,
+    level: undefined,
+    icon,
+    tooltip: undefined,
+    context: 'message',
+    spoken: title,
+    open: false,
+    click: { command, title },
+  },
+  children: [],
+});
 
 function topologyRows(sessions: EngineSessions, session: EngineSession): readonly Row[] {
   return sessions
@@ -113,14 +146,14 @@ function describe({ status, listed, doubled }: ShownEngine, topologies: number):
 }
 
 /** Shown above the topologies while their engine is not responding, because their state may be stale. */
-function engineLostRow(engineName: string, failure: Failure): Row {
+function engineLostRow(engineName: string, failure: Failure, level: Level = 'error'): Row {
   const description = localize(failure.what);
   return {
     id: '#engine',
     view: {
       label: t('{0} is not responding', engineName),
       description,
-      level: 'error',
+      level,
       tooltip: escapeMarkdown(failureSentence(failure)),
       context: 'message',
       spoken: description,

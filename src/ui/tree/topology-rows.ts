@@ -153,6 +153,8 @@ function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
   };
 }
 
+const isUnasked = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
+
 /** The row of a node; `kind` is the first word of its context value. */
 function nodeRow(
   kind: ShownRole,
@@ -171,9 +173,14 @@ function nodeRow(
       description: short && localize(short),
       level,
       ...exerciseIcon(level, topology),
+      ...(isUnasked(node) && { icon: 'question' }),
       tooltip: nodeTooltip(node, topology),
       context: nodeCapabilities(kind, node, topology).join(' '),
-      spoken: [node.name, healthWord(nodeHealth(node, topology).level), whole].join(', '),
+      spoken: [
+        node.name,
+        isUnasked(node) ? t('unknown') : healthWord(nodeHealth(node, topology).level),
+        whole,
+      ].join(', '),
       open: true,
     },
     children,
@@ -192,7 +199,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
     [t('Container'), container?.name],
     [t('Container id'), container && shortId(container.id)],
     [t('Machine'), container?.machine],
-    [t('Container address'), addressOf(node)],
+    [container ? t('Container address') : t('Address'), addressOf(node)],
     [
       t('Published port'),
       // Engines report published ports only while the container is running.
@@ -207,7 +214,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
 
 /** The intended role is only known for nodes created by this extension. */
 function unknownRole({ intended }: NodeSnapshot, { origin }: TopologySnapshot): string {
-  return origin === 'discovered' ? t('unknown') : t('unknown (created as {0})', roleWord(intended));
+  return origin !== 'created' ? t('unknown') : t('unknown (created as {0})', roleWord(intended));
 }
 
 /** A replica, or a data node whose role is unknown. */
@@ -234,7 +241,11 @@ function sentinelRow(node: NodeSnapshot, topology: TopologySnapshot): Row {
 function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): Row {
   const agreeing = sentinels.filter((node) => nodeHealth(node, topology).level === 'ok').length;
   const label = t('sentinels');
-  const description = t('{0} of {1} agree', agreeing, sentinels.length);
+  const unasked = sentinels.filter(isUnasked).length;
+  const description =
+    unasked === 0
+      ? t('{0} of {1} agree', agreeing, sentinels.length)
+      : t('agreeing: {0}, not asked: {1}', agreeing, unasked);
   return {
     id: `${topology.id}#sentinels`,
     view: {
@@ -286,6 +297,7 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
   const { level, sentence } = diagnosedHealth(topology, findings);
   const shape = localize(describeShape(topology));
   const health = localize(sentence);
+  const can = topologyCapabilities(topology);
   const images = [...new Set(topology.nodes.flatMap(({ container }) => container?.image ?? []))];
   return {
     id: topology.id,
@@ -311,9 +323,10 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
       context: [
         'topology',
         topology.shape,
-        ...topologyCapabilities(topology),
+        ...can,
+        ...(can.includes('verifiable') || can.includes('removable') ? ['reportable'] : []),
         ...foundWords(topology),
-        ...(repairableFindings(findings).length > 0 ? ['repairable'] : []),
+        ...(topology.origin !== 'address' && repairableFindings(findings).length > 0 ? ['repairable'] : []),
       ].join(' '),
       spoken: [topology.name, shape, healthWord(level), health].join(', '),
       open: true,
@@ -327,7 +340,9 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
 function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
   const unasked = topology.nodes.filter((node) => node.answer.kind === 'pending');
-  const running = topology.nodes.filter((node) => node.container?.state === 'running');
+  const running = topology.nodes.filter((node) =>
+    node.container ? node.container.state === 'running' : !isUnasked(node),
+  );
   if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
   const { shards, sentinels } = topologyStructure(topology);
   return [

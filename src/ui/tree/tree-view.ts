@@ -54,7 +54,7 @@ export class TopologyView implements Disposable {
   }
 
   #look(visible: boolean): void {
-    for (const { monitor } of this.sessions.all) {
+    for (const { monitor } of this.sessions.shown) {
       if (visible) this.#lookAt(monitor);
       else monitor.attention('tree', undefined);
     }
@@ -62,7 +62,8 @@ export class TopologyView implements Disposable {
 
   #lookAt(monitor: EngineMonitor): void {
     monitor.attention('tree', 'all');
-    if (monitor.store.engine.kind !== 'ready') this.#connect(monitor);
+    if (monitor !== this.sessions.addresses?.monitor && monitor.store.engine.kind !== 'ready')
+      this.#connect(monitor);
   }
 
   /** Progress is shown in the view. Errors need no message here: the engine's row or the welcome text explains them. */

@@ -26,11 +26,14 @@ export function contextWith(
         passwords[user] === undefined ? undefined : { user, password: passwords[user] },
     },
   };
-  const diagnostics = { examine: async () => [], examined: (id: string) => store.get(id) };
+  const diagnostics = {
+    diagnose: async (id: string) => ({ topology: store.get(id), findings: [], gaps: [] }),
+  };
   const workspaceState = { update: async () => {} };
   const context = {
     monitor,
     diagnostics,
+    sessions: {},
     workspaceState,
     log: silentLog,
     at: () => context,

@@ -117,6 +117,13 @@ describe('commands', () => {
       'changeVersion',
       'saveTopologyReport',
       'chooseTraffic',
+      'nodeCommands',
+      'slotCommands',
+      'changeCommands',
+      'connectCommands',
+      'dataCommands',
+      'exportCommands',
+      'engineCommands',
     ]);
   });
 });
@@ -247,7 +254,7 @@ describe('menus', () => {
       );
     const names = shown(where).map(({ command, submenu }) => command ?? submenu);
     expect(names.length).toBeGreaterThan(0);
-    expect(names.length, names.join(', ')).toBeLessThanOrEqual(13);
+    expect(names.length, names.join(', ')).toBeLessThanOrEqual(14);
     expect(new Set(names).size).toBe(names.length);
   });
 });

@@ -25,9 +25,9 @@ const texts = {
 const commandsIn = (told = '') => [...told.matchAll(/\(command:([\w.]+)\)/g)].map(([, command]) => command);
 
 describe('the walkthrough', () => {
-  it('is one, from creating to mending', () => {
+  it('is one, from creating to the exercises', () => {
     expect(walkthroughs).toHaveLength(1);
-    expect(steps.map(({ id }) => id)).toEqual(['create', 'watch', 'break', 'mend']);
+    expect(steps.map(({ id }) => id)).toEqual(['create', 'watch', 'break', 'mend', 'learn']);
   });
 
   it('leaves no text in the manifest itself', () => {

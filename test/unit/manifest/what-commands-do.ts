@@ -53,6 +53,7 @@ export const SECTIONS: readonly Section[] = [
     commands: {
       'redisTopologyLab.startAll': 'Starts all stopped nodes of a topology.',
       'redisTopologyLab.stopAll': 'Stops all running nodes of a topology.',
+      'redisTopologyLab.nodeCommands': 'Lists the commands for a single node, in the Command Palette.',
       'redisTopologyLab.start': 'Starts the selected nodes.',
       'redisTopologyLab.stop': 'Shuts the selected nodes down properly.',
       'redisTopologyLab.restart': 'Stops the selected nodes and starts them again.',
@@ -85,6 +86,7 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Move slots of a cluster',
     commands: {
+      'redisTopologyLab.slotCommands': 'Lists the commands for slots and migrations, in the Command Palette.',
       'redisTopologyLab.reshard': 'Moves slots to one master from one or several others.',
       'redisTopologyLab.rebalance': 'Gives every master an equal share of the slots, or a share by weight.',
       'redisTopologyLab.drain': 'Moves all slots of a master to the others, so that it can be removed.',
@@ -101,6 +103,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Change size, settings and version',
     commands: {
+      'redisTopologyLab.changeCommands':
+        'Lists the commands for changing a topology, in the Command Palette.',
       'redisTopologyLab.addShard':
         'Adds a master with replicas to a cluster, and gives it a share of the slots if you want.',
       'redisTopologyLab.addReplica': 'Adds a replica to a master.',
@@ -118,6 +122,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Back up and restore',
     commands: {
+      'redisTopologyLab.dataCommands':
+        'Lists the commands for backups and data files, in the Command Palette.',
       'redisTopologyLab.saveData':
         'Backs up the data of a topology under a name, with all shards at the same point in time.',
       'redisTopologyLab.restoreData': 'Restores a backup into the same topology or a new one.',
@@ -131,6 +137,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Connect applications',
     commands: {
+      'redisTopologyLab.connectCommands':
+        'Lists the commands for connecting and watching programs, in the Command Palette.',
       'redisTopologyLab.copyConnectionCode':
         'Copies code that connects a client library of your choice. It reads the password from the environment.',
       'redisTopologyLab.copyAddress': 'Copies the address at which a node can be reached.',
@@ -150,6 +158,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Topologies as code',
     commands: {
+      'redisTopologyLab.exportCommands':
+        'Lists the commands for writing a topology to files, in the Command Palette.',
       'redisTopologyLab.exportTopology':
         'Writes a Compose project or a shell script that creates the same topology without this extension.',
       'redisTopologyLab.saveAsFile': 'Saves a topology as a topology file.',
@@ -163,6 +173,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Engines and log',
     commands: {
+      'redisTopologyLab.engineCommands':
+        'Lists the commands for engines and ignored containers, in the Command Palette.',
       'redisTopologyLab.chooseContext':
         'Selects the Docker engine: a context of the `docker` command, or an address.',
       'redisTopologyLab.startBuiltInEngine':

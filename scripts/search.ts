@@ -8,17 +8,20 @@ import { removeByLabel } from '../src/operations/remove-topology';
 import { Bed } from '../test/engine/create/bed';
 import { useBuiltInEngine } from '../test/lab/built-in-engine';
 import { findEngine } from '../test/lab/engine';
+import { programOf } from '../test/lab/engines/program';
 import { buildExtension } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
 import { withLock } from '../test/lab/lock';
 import { cacheDir, resultsDir } from '../test/lab/paths';
 import { type Say, timedSay } from '../test/lab/say';
+import { requireRoot } from '../test/lab/unavailable';
 import { runChanges } from '../test/search/change-round';
 import { DataRounds } from '../test/search/data-rounds';
 import { planChanges } from '../test/search/plan-changes';
 import { planRound } from '../test/search/plan-round';
 import { runRound } from '../test/search/run-round';
+import { FaultRounds } from '../test/search/setups/fault-rounds';
 
 /** The next seed: without `--seed`, a search continues where the last one ended. */
 const nextFile = join(resultsDir, 'search-next-seed');
@@ -27,6 +30,8 @@ interface SearchOptions {
   /** Seed of the first round; it increases by one each round. */
   readonly seed: number;
   readonly rounds: number;
+  /** Run only these seeds, and leave the next search's first seed as it is. */
+  readonly seeds: readonly number[] | undefined;
   /** No new round starts after this time, ms. */
   readonly forMs: number;
   /** Number of concurrent rounds; they spend most of their time waiting. */
@@ -35,6 +40,8 @@ interface SearchOptions {
   readonly data: boolean;
   /** Only change versions and settings, and remove containers and networks. */
   readonly changes: boolean;
+  /** Only diagnose and repair Compose setups in which one thing was changed. Needs Docker. */
+  readonly faults: boolean;
   /** Use Docker instead of the built-in engine. */
   readonly docker: boolean;
   /** Print the steps of each round as they happen, not only those of failed rounds. */
@@ -46,11 +53,13 @@ function searchOptions(args: string[]): SearchOptions {
   const flag = { type: 'boolean', default: false } as const;
   const options = {
     seed: text,
+    seeds: text,
     rounds: text,
     for: text,
     'at-once': text,
     data: flag,
     changes: flag,
+    faults: flag,
     docker: flag,
     verbose: flag,
   } as const;
@@ -60,23 +69,29 @@ function searchOptions(args: string[]): SearchOptions {
     if (Number.isNaN(value) || value < 0) throw new Error(`--${name} ${values[name]}: not a number`);
     return value;
   };
+  const seeds = values.seeds?.split(',').map(Number);
+  if (seeds?.some(Number.isNaN)) throw new Error(`--seeds ${values.seeds}: not numbers with commas between`);
   const last = existsSync(nextFile) ? Number(readFileSync(nextFile, 'utf8')) : 1;
   mkdirSync(resultsDir, { recursive: true });
   return {
     seed: number('seed', last),
-    rounds: number('rounds', Number.POSITIVE_INFINITY),
+    seeds,
+    rounds: seeds?.length ?? number('rounds', Number.POSITIVE_INFINITY),
     forMs: number('for', Number.POSITIVE_INFINITY) * 60_000,
     atOnce: number('at-once', 1),
     data: values.data,
     changes: values.changes,
-    docker: values.docker,
+    faults: values.faults,
+    docker: values.docker || values.faults,
     verbose: values.verbose,
   };
 }
 
 /** Runs rounds until their number or the time is reached. @returns the seeds of those that failed */
 async function search(
-  { seed: first, rounds, forMs, atOnce, data, changes, verbose }: SearchOptions,
+  { seed: first, seeds, rounds, forMs, atOnce, data, changes, faults, verbose }: SearchOptions,
+  faultRounds: FaultRounds,
+  ending: AbortSignal,
   say: Say,
 ) {
   const failed: number[] = [];
@@ -85,16 +100,18 @@ async function search(
   let next = first;
   const workers = Array.from({ length: atOnce }, async () => {
     const dataRounds = new DataRounds();
-    while (next < first + rounds && Date.now() < end) {
-      const seed = next++;
+    while (next < first + rounds && Date.now() < end && !ending.aborted) {
+      const seed = seeds?.[next - first] ?? next;
+      next++;
       underWay.add(seed);
-      const all = !data && !changes;
+      const all = !data && !changes && !faults;
       const survivesFaults = !all || (await passes(seed, verbose, say));
       const keepsData = !(all || data) || (await dataRounds.passes(seed, verbose, say));
       const survivesChanges = !(all || changes) || (await passesChanges(seed, verbose, say));
-      if (!survivesFaults || !keepsData || !survivesChanges) failed.push(seed);
+      const isDiagnosed = !faults || (await faultRounds.passes(seed, verbose, say));
+      if (!survivesFaults || !keepsData || !survivesChanges || !isDiagnosed) failed.push(seed);
       underWay.delete(seed);
-      writeFileSync(nextFile, String(Math.min(next, ...underWay)));
+      if (!seeds) writeFileSync(nextFile, String(Math.min(next, ...underWay)));
     }
     await dataRounds.close();
   });
@@ -131,13 +148,23 @@ async function passesChanges(seed: number, verbose: boolean, say: Say): Promise<
   return !problem;
 }
 
-live(async (atEnd) => {
+live(async (atEnd, ending) => {
   const options = searchOptions(process.argv.slice(2));
   const say = timedSay();
   const run = async (): Promise<number> => {
     await ensureImages(LAB_IMAGES, say);
-    await buildExtension(say);
-    const failed = await search(options, say);
+    if (!(options.faults && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
+    const faultRounds = new FaultRounds();
+    if (options.faults) {
+      requireRoot();
+      await programOf('docker-compose', ['docker-compose']);
+      await programOf('redis-cli', ['redis-tools']);
+      atEnd(() => {
+        say(faultRounds.score());
+        return faultRounds.close();
+      });
+    }
+    const failed = await search(options, faultRounds, ending, say);
     say(failed.length > 0 ? `failed: ${failed.join(', ')}` : 'every round passed');
     return failed.length > 0 ? 1 : 0;
   };

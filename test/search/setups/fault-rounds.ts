@@ -1,0 +1,69 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { resultsDir } from '../../lab/paths';
+import { messageOf, type Say } from '../../lab/say';
+import { serveEngineView } from './engine-view';
+import { FaultRound, type Outcome } from './fault-round';
+import { describeFault, planFault } from './plan-fault';
+import { Project, reserveSite } from './project';
+
+/** Runs rounds with generated faults, and keeps the score. */
+export class FaultRounds {
+  readonly #outcomes: Outcome[] = [];
+  readonly #projects = new Set<Project>();
+  #unjudged = 0;
+
+  async passes(seed: number, verbose: boolean, say: Say): Promise<boolean> {
+    const plan = planFault(seed, await reserveSite());
+    const project = new Project(plan.setup);
+    this.#projects.add(project);
+    const view = await serveEngineView(project.engineSocket, project.name);
+    const started = Date.now();
+    const course = [describeFault(plan)];
+    const hear = (line: string): void => {
+      course.push(`${Math.round((Date.now() - started) / 1000)} s: ${line}`);
+      if (verbose) say(`${String(seed).padStart(5)} ${line}`);
+    };
+    let passed = false;
+    try {
+      const outcome = await new FaultRound(plan, project, hear).run();
+      this.#outcomes.push(outcome);
+      const { truth, isAlarm, miss, harm, repair } = outcome;
+      passed = !miss && !harm;
+      const verdict = [harm && `HARM: ${harm}`, miss ? `MISS: ${miss}` : 'right'].filter(Boolean).join('; ');
+      say(
+        `fault ${seed} ${verdict} [${truth}, ${isAlarm ? 'alarm' : 'quiet'}, repair ${repair}] ${course[0]}`,
+      );
+    } catch (error) {
+      this.#unjudged++;
+      say(`fault ${seed} NOT JUDGED: ${course[0]}: ${messageOf(error)}`);
+    }
+    view.close();
+    for (const service of passed ? [] : plan.setup.services)
+      course.push(`--- ${service.name}\n${await project.log(service)}`);
+    const file = join(resultsDir, 'faults', `${seed}.log`);
+    mkdirSync(join(file, '..'), { recursive: true });
+    writeFileSync(file, `${course.join('\n')}\n`);
+    if (!passed) say(`See ${file}. Again: npm run search -- --faults --seeds ${seed}`);
+    if (this.#projects.delete(project)) await project.remove();
+    return passed;
+  }
+
+  score(): string {
+    const count = (matches: (outcome: Outcome) => unknown): number => this.#outcomes.filter(matches).length;
+    return [
+      `${count((o) => !o.miss)} of ${this.#outcomes.length} right`,
+      `${count((o) => o.truth !== 'works')} broke the setup, of which ${count((o) => o.truth !== 'works' && !o.miss)} right`,
+      `${count((o) => o.truth === 'works' && o.isAlarm)} alarms about working setups`,
+      `${count((o) => o.harm)} of ${count((o) => o.repair !== 'none')} repairs did harm`,
+      `${this.#unjudged} not judged`,
+    ].join('; ');
+  }
+
+  /** Removes the setups of rounds that were interrupted. */
+  async close(): Promise<void> {
+    const projects = [...this.#projects];
+    this.#projects.clear();
+    await Promise.all(projects.map((project) => project.remove()));
+  }
+}

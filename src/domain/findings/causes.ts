@@ -44,7 +44,7 @@ function findRoots(findings: readonly Finding[]): (finding: Finding) => Finding 
 const explains = (cause: Finding, { rule, nodes }: Finding): boolean =>
   (cause.explains ?? []).some(
     ({ rules, on }) =>
-      rules.includes(rule) && (!on || (nodes.length > 0 && nodes.every((id) => on.includes(id)))),
+      rules.some((id) => id === rule) && (!on || (nodes.length > 0 && nodes.every((id) => on.includes(id)))),
   );
 
 const beneath = (cause: Finding, symptom: Finding): Finding => ({

@@ -116,6 +116,8 @@ export async function allowsFixedAddress(
 }
 
 export interface HeldOptions {
+  /** The engine refuses a second container of this name, so only one process can hold it. */
+  readonly name?: string | undefined;
   readonly image: string;
   /** Run by the image's `sh`. It must exit when its standard input closes. */
   readonly script: string;
@@ -295,8 +297,9 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
   return { id, ...output, release, abandon: () => connection.destroy() };
 }
 
-function describe({ image, script, volume, labels, user, hostNetwork, purpose = '' }: HeldOptions) {
+function describe({ name, image, script, volume, labels, user, hostNetwork, purpose = '' }: HeldOptions) {
   return {
+    ...(name !== undefined && { name }),
     Image: image,
     Entrypoint: ['sh', '-c', script],
     Cmd: [],

@@ -17,7 +17,7 @@ const READY = /ready to accept connections|Sentinel ID is/i;
 /** On the built-in engine, all containers share this machine's ports. */
 const PORT_TAKEN = /address already in use/i;
 
-interface ServerOptions extends Omit<HeldOptions, 'script'> {
+interface ServerOptions extends Omit<HeldOptions, 'script' | 'name'> {
   readonly name: string;
   /** Shell commands: what has to succeed first, and the server itself. */
   readonly setup: string;

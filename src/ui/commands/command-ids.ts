@@ -82,6 +82,8 @@ export const COMMAND_IDS = [
   'redisTopologyLab.dataCommands',
   'redisTopologyLab.exportCommands',
   'redisTopologyLab.engineCommands',
+  'redisTopologyLab.addServers',
+  'redisTopologyLab.removeServers',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

@@ -8,6 +8,7 @@ import {
   runWith,
   runWithout,
 } from './access';
+import { addServers, removeServers } from './addresses';
 import { changeSettings, changeVersion } from './apply';
 import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './backup';
 import { exportBackupCommand, importDataCommand } from './backup-files';
@@ -153,4 +154,6 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.dataCommands': groupCommand(GROUPS.dataCommands),
   'redisTopologyLab.exportCommands': groupCommand(GROUPS.exportCommands),
   'redisTopologyLab.engineCommands': groupCommand(GROUPS.engineCommands),
+  'redisTopologyLab.addServers': addServers,
+  'redisTopologyLab.removeServers': removeServers,
 };

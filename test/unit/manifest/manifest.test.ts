@@ -124,6 +124,7 @@ describe('commands', () => {
       'dataCommands',
       'exportCommands',
       'engineCommands',
+      'addServers',
     ]);
   });
 });

@@ -173,6 +173,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Engines and log',
     commands: {
+      'redisTopologyLab.addServers': 'Watches servers that are not in Docker, read-only.',
+      'redisTopologyLab.removeServers': 'Forgets the address and its password. The servers are not touched.',
       'redisTopologyLab.engineCommands':
         'Lists the commands for engines and ignored containers, in the Command Palette.',
       'redisTopologyLab.chooseContext':

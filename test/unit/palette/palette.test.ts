@@ -64,7 +64,7 @@ function keep(...topologies: TopologySnapshot[]): void {
   store.setTopologies(topologies);
 }
 
-const ALWAYS = ['createTopology', 'showLog', 'startExercise', 'engineCommands'];
+const ALWAYS = ['createTopology', 'showLog', 'startExercise', 'engineCommands', 'addServers'];
 
 const HIDDEN = menus.commandPalette
   .filter(({ when }) => when === 'false')
@@ -82,6 +82,7 @@ test('a command that it hides is in a group, unless it needs a row or is part of
     'endExercise',
     'howBuilt',
     'refreshEngine',
+    'removeServers',
     'removeTraffic',
     'startTraffic',
   ]);

@@ -68,10 +68,23 @@ export interface NodeEvidence {
 
 /** The settings that rules look at. None of them is secret. */
 const SETTING_NAMES = [
+  'aclfile',
   'appendonly',
   'bind',
+  'bind-source-addr',
+  'cluster-announce-bus-port',
+  'cluster-announce-client-ipv4',
+  'cluster-announce-client-port',
+  'cluster-announce-client-tls-port',
+  'cluster-announce-hostname',
+  'cluster-announce-ip',
+  'cluster-announce-port',
+  'cluster-announce-tls-port',
+  'cluster-config-file',
   'cluster-databases',
+  'cluster-enabled',
   'cluster-node-timeout',
+  'cluster-port',
   'cluster-preferred-endpoint-type',
   'cluster-replica-no-failover',
   'cluster-require-full-coverage',
@@ -79,6 +92,7 @@ const SETTING_NAMES = [
   'databases',
   'dir',
   'logfile',
+  'maxclients',
   'maxmemory',
   'maxmemory-policy',
   'min-replicas-to-write',
@@ -92,9 +106,15 @@ const SETTING_NAMES = [
   'sentinel announce-ip',
   'sentinel announce-port',
   'sentinel resolve-hostnames',
+  'tls-ca-cert-file',
+  'tls-cert-file',
+  'tls-client-cert-file',
   'tls-cluster',
+  'tls-key-file',
   'tls-port',
+  'tls-protocols',
   'tls-replication',
+  'user default',
 ] as const;
 
 export type SettingName = (typeof SETTING_NAMES)[number];
@@ -105,10 +125,12 @@ export type Settings = Readonly<Partial<Record<SettingName, string>>>;
 export function settingsIn(directives: Iterable<readonly string[]>): Settings {
   const settings: Partial<Record<SettingName, string>> = {};
   for (const words of directives) {
-    const length = words[0] === 'sentinel' && words.length > 2 ? 2 : 1;
+    const length = (words[0] === 'sentinel' || words[0] === 'user') && words.length > 2 ? 2 : 1;
     const written = words.slice(0, length).join(' ').toLowerCase();
     const name = SETTING_NAMES.find((known) => known === written);
-    if (name) settings[name] = words.slice(length).join(' ');
+    // The other rules of a user include its passwords.
+    if (name === 'user default') settings[name] = words.findLast((w) => w === 'on' || w === 'off') ?? '';
+    else if (name) settings[name] = words.slice(length).join(' ');
   }
   return settings;
 }
@@ -287,7 +309,7 @@ export interface ServerAccess {
 }
 
 /** How one server logs in to another. It always sends a password; without a name it logs in as `default`. */
-interface ShownLogin {
+export interface ShownLogin {
   readonly user: string | undefined;
   readonly fingerprint?: string | undefined;
 }
@@ -309,12 +331,13 @@ export function loginFault(
 
 /** Describes the access rules in terms of the server's own settings. */
 export function entranceWords({ unnamed, users }: ServerAccess): string {
-  if (!users) return unnamed === 'open' ? 'requirepass is not set' : 'requirepass is set';
+  if (!users && unnamed !== 'closed')
+    return unnamed === 'open' ? 'requirepass is not set' : 'requirepass is set';
   const standard = {
-    open: 'the default user needs no password',
+    open: 'the default user needs no password: requirepass is not set',
     password: 'the default user has a password, as with requirepass',
-    closed: 'the default user is off',
+    closed: 'user default is off',
   };
-  const named = users.filter((user) => user !== 'default');
+  const named = (users ?? []).filter((user) => user !== 'default');
   return [standard[unnamed], ...(named.length > 0 ? [`may log in: ${named.join(', ')}`] : [])].join('; ');
 }

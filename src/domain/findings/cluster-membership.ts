@@ -1,16 +1,14 @@
-import { isLoopback } from '../addresses';
 import { turnsUsAway } from '../refusals';
-import { clusteredIn, wrongAnnouncement } from '../repair/cluster';
-import { staleLinks } from '../repair/meet';
-import { advise, type Remedy, repairWith } from '../repair/repair';
+import { clusteredIn } from '../repair/cluster';
+import { isNeverCreated } from '../repair/create-cluster';
+import { advise, repairWith } from '../repair/repair';
 import { formatSlots } from '../slots/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { hostOf, isAt, isMasterElsewhere, isReached, nodeAt, peersById } from '../topology';
+import { isAt, isMasterElsewhere, nodeAt } from '../topology';
 import { userAction } from '../user-actions';
 import {
   type ClusterMember,
-  distinctEntries,
   isMaster,
   lineOf,
   listedMasters,
@@ -19,277 +17,9 @@ import {
   saidOf,
   twins,
 } from './cluster-views';
-import { areApart, commonNetwork, hasFixedAddress, networksOf, networkWords } from './containers';
-import {
-  evidenceLine,
-  groupBy,
-  idsOf,
-  type Match,
-  namesOf,
-  observation,
-  oncePerSnapshot,
-  type Rule,
-  replicasIn,
-  type Symptoms,
-  wakeNodes,
-} from './rule';
-
-/** What follows when nodes that respond cannot reach each other. */
-const DISCONNECTED: readonly Symptoms[] = [
-  {
-    rules: [
-      'link-refused',
-      'link-unexplained',
-      'link-wrong-port',
-      'link-to-itself',
-      'link-ring',
-      'refuses-all',
-      'bare-master',
-      'views-differ',
-    ],
-  },
-];
-
-interface Cut {
-  readonly target: ClusterMember;
-  /** The members that cannot reach it, out of those that know it. */
-  readonly by: readonly ClusterMember[];
-  readonly others: number;
-}
-
-/**
- * Nodes that answer us but that other members cannot reach over the cluster bus. Leaves out nodes that the others look
- * for at a wrong address, which have findings of their own.
- */
-const cuts = oncePerSnapshot((snapshot: TopologySnapshot): readonly Cut[] => {
-  const members = membersIn(snapshot);
-  const drifted = new Set(driftedIn(snapshot).map((d) => d.node));
-  const doubled = new Set(twins(snapshot).flat());
-  const entries = distinctEntries(members);
-  return members.flatMap((target) => {
-    if (entries.get(target.view.myId)?.every(isReached)) return [];
-    if (drifted.has(target.node) || doubled.has(target) || target.node.evidence?.misannounced) return [];
-    const lines = saidOf(target.view.myId, members);
-    const by = lines.filter(({ peer }) => !isReached(peer)).map((l) => l.by);
-    return by.length > 0 ? [{ target, by, others: lines.length }] : [];
-  });
-});
-
-/** Whether no member can reach it although the others reach each other. Then its own bus port is the cause. */
-const isAlone = ({ by, others }: Cut): boolean => others > 1 && by.length === others;
-
-export const cutPeers: Rule = {
-  id: 'cut-peers',
-  needs: ['cluster'],
-  uses: ['container', 'config'],
-  summary: 'Some nodes cannot reach each other, although they are responding',
-  severities: ['error'],
-  repairs: ['joinNetwork'],
-  afterMs: 8000,
-  find: (snapshot) => {
-    const found = cuts(snapshot);
-    const alone = new Set(found.filter(isAlone).map((c) => c.target));
-    const cut = found.flatMap(({ target, by }) =>
-      alone.has(target) ? [] : by.filter((m) => !alone.has(m)).map((m) => ({ from: m, to: target })),
-    );
-    if (cut.length === 0) return [];
-    const nodes = [...new Set(cut.flatMap(({ from, to }) => [from.node, to.node]))];
-    return [
-      {
-        about: nodes.map((n) => n.id).join(' '),
-        what: text('Some nodes cannot reach each other: {0}', namesOf(nodes)),
-        why: text('Each side may elect its own master, and writes on the smaller side are lost.'),
-        nodes: nodes.map((n) => n.id),
-        evidence: cut
-          .slice(0, 6)
-          .flatMap(({ from, to }) =>
-            from.view.peers
-              .filter((p) => p.id === to.view.myId)
-              .map((p) => evidenceLine(from.node, lineOf(p))),
-          ),
-        remedy:
-          joined(cut) ??
-          advise(
-            text('Connect the containers to a common network, or fix the connection between their networks.'),
-          ),
-      },
-    ];
-  },
-};
-
-/** If some nodes share no network, connects the minority to the network of the majority. */
-function joined(
-  cut: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[],
-): Remedy | undefined {
-  const apart = cut.filter(({ from, to }) => areApart(from.node, to.node));
-  const nodes = [...new Set(apart.flatMap(({ from, to }) => [from.node, to.node]))];
-  const network = commonNetwork(nodes);
-  if (network === undefined) return undefined;
-  const outside = nodes.filter((n) => !networksOf(n)?.includes(network));
-  return repairWith({ kind: 'joinNetwork', nodes: outside.map((n) => n.id), network });
-}
-
-/** A node that answers clients but that no other node can reach over the cluster bus. */
-export const deafBus: Rule = {
-  id: 'deaf-bus',
-  needs: ['cluster'],
-  uses: ['container', 'config'],
-  summary: 'No other node can reach a node: its bus port is blocked, or it is on another network',
-  severities: ['error'],
-  repairs: ['joinNetwork'],
-  afterMs: 8000,
-  find: (snapshot) => {
-    const members = membersIn(snapshot);
-    return cuts(snapshot)
-      .filter(isAlone)
-      .map((cut) => ({ cut, ...cut.target, network: networkOfOthers(cut) }))
-      .map(({ cut, node, self, view, network }) => ({
-        about: node.id,
-        what:
-          network === undefined
-            ? text('No other node can reach the bus port {1} of {0}', node.name, self.busPort)
-            : text('{0} is on a different network than the other nodes: {1}', node.name, network),
-        why: text(
-          'Cluster nodes communicate over the bus port. The others consider this node dead and replace it, while clients may still write to it.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          ...saidOf(view.myId, members)
-            .slice(0, 6)
-            .map(({ by, peer }) => evidenceLine(by.node, lineOf(peer))),
-          ...(network === undefined ? [] : [node, ...cut.by.slice(0, 1).map((m) => m.node)]).map((n) =>
-            observation(n, networkWords(n)),
-          ),
-        ],
-        explains: DISCONNECTED,
-        remedy: remedyFor(node.id, network),
-      }));
-  },
-};
-
-/** The network that all the others are on and this node is not; undefined if it shares a network with any of them. */
-function networkOfOthers({ target, by }: Cut): string | undefined {
-  const others = by.map((m) => m.node);
-  return others.every((n) => areApart(n, target.node)) ? commonNetwork(others) : undefined;
-}
-
-const remedyFor = (node: string, network: string | undefined): Remedy =>
-  network === undefined
-    ? advise(text('Open the bus port between the nodes. By default it is the client port plus 10000.'))
-    : repairWith({ kind: 'joinNetwork', nodes: [node], network });
-
-interface Drifted {
-  readonly node: NodeSnapshot;
-  readonly own: readonly string[];
-  /** The members that list it at another address, and their lines. */
-  readonly wrong: readonly { by: ClusterMember; peer: ClusterPeer }[];
-}
-
-/** Members that others list at an address their container does not have, or no longer has. */
-const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted[] => {
-  const members = membersIn(snapshot);
-  const entries = distinctEntries(members);
-  return members.flatMap((member) => {
-    const { node, view, self } = member;
-    const { config, container } = node.evidence ?? {};
-    const own = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
-      (ip): ip is string => ip !== undefined && ip !== '',
-    );
-    if (
-      !config ||
-      !node.container ||
-      own.length === 0 ||
-      config.announceIp !== '' ||
-      config.announceClientIp !== ''
-    )
-      return [];
-    // What it says of itself is what its clients are told.
-    const isStale = members.length > 1 && self.ip !== '' && !isLoopback(self.ip) && !own.includes(self.ip);
-    if (!isStale && entries.get(view.myId)?.every(({ ip }) => own.includes(ip))) return [];
-    const wrong = saidOf(view.myId, members).filter(
-      ({ by, peer }) =>
-        (peer.ip !== '' || peer.flags.includes('noaddr')) &&
-        !own.includes(peer.ip) &&
-        !areApart(node, by.node) &&
-        !isInside(peer.ip, node, by),
-    );
-    // A node that has left the others' network needs its old address back, not a new one.
-    if (isStale && !members.some((other) => areApart(node, other.node)))
-      wrong.push({ by: member, peer: self });
-    return wrong.length > 0 ? [{ node, own: [...new Set(own)], wrong }] : [];
-  });
-});
-
-/** Whether the address is valid because both servers run in the same container. */
-const isInside = (ip: string, { container }: NodeSnapshot, by: ClusterMember): boolean =>
-  isLoopback(ip) && by.node.container?.id === container?.id;
-
-export const driftedAddress: Rule = {
-  id: 'drifted-address',
-  needs: ['cluster', 'container', 'config'],
-  summary: 'Nodes are listed at addresses that they no longer have',
-  severities: ['error', 'warning'],
-  repairs: ['fixAddress', 'reintroduceNodes'],
-  afterMs: 10_000,
-  find: (snapshot) => {
-    const drifted = driftedIn(snapshot);
-    const [first, ...more] = drifted;
-    if (!first) return staleMasterAddresses(snapshot);
-    const nodes = drifted.map((d) => d.node);
-    const isLoose = nodes.some((n) => n.evidence?.container && !hasFixedAddress(n));
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        severity: more.length > 0 ? 'error' : 'warning',
-        what:
-          more.length > 0
-            ? text('{0} nodes are listed at addresses they no longer have', drifted.length)
-            : text(
-                '{0} is listed at {1}, but its address is {2}',
-                first.node.name,
-                first.wrong[0]?.peer.ip || 'noaddr',
-                first.own.join(', '),
-              ),
-        why: text(
-          'Addresses changed when containers were restarted, so nodes and clients connect to the wrong place.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: drifted
-          .flatMap(({ node, own, wrong: [w] }) => [
-            ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
-            observation(node, `address ${own.join(', ')}`),
-          ])
-          .slice(0, 12),
-        explains: [...DISCONNECTED, { rules: ['cut-peers', 'deaf-bus'] }],
-        remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
-      },
-    ];
-  },
-};
-
-/** Replicas that have missed a change of address that the cluster bus has followed. */
-function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
-  if (replicasIn(snapshot).every(({ facts }) => facts.link === 'up')) return [];
-  return staleLinks(clusteredIn(snapshot))
-    .filter(({ replica, master, host }) => peersById(replica.view).get(master.self.id)?.ip !== host)
-    .map(({ replica: { node }, master, host }) => ({
-      about: node.id,
-      what: text(
-        '{0} still looks for its master {1} at the old address {2}',
-        node.name,
-        master.node.name,
-        host,
-      ),
-      why: text('This replica is becoming outdated.'),
-      nodes: [node.id],
-      evidence: [
-        evidenceLine(node, `master_host:${host}`),
-        observation(master.node, `address ${master.place.ip}`),
-      ],
-      explains: DISCONNECTED,
-      remedy: repairWith({ kind: 'reintroduceNodes', nodes: [node.id] }),
-    }));
-}
+import { settingLine } from './links/ends';
+import { evidenceLine, groupBy, idsOf, type Match, namesOf, type Rule, replicasIn, wakeNodes } from './rule';
+import { DISCONNECTED } from './symptoms';
 
 export const sameNodeId: Rule = {
   id: 'same-node-id',
@@ -318,42 +48,6 @@ export const sameNodeId: Rule = {
         explains: [...DISCONNECTED, { rules: ['drifted-address'], on: idsOf(nodes) }],
         remedy: repairWith({ kind: 'separateTwins', nodes: idsOf(nodes) }),
       };
-    }),
-};
-
-/** Nodes that announce an address at which they cannot be reached (cluster-announce-…). */
-export const misannounced: Rule = {
-  id: 'misannounced',
-  needs: ['cluster', 'container', 'config'],
-  summary: 'A node announces an address at which it does not respond',
-  severities: ['error'],
-  repairs: ['correctAnnouncement'],
-  afterMs: 0,
-  find: (snapshot) =>
-    [...membersIn(snapshot), ...parties(snapshot).strangers].flatMap(({ node, self }) => {
-      const { config } = node.evidence ?? {};
-      const wrong = wrongAnnouncement({ node, self }, snapshot);
-      if (!wrong) return [];
-      const address = `${wrong.ip}:${wrong.port}`;
-      return [
-        {
-          about: node.id,
-          what: text('{0} announces the address {1}, but does not respond there', node.name, address),
-          why: text('Clients are redirected to that address, and replicas connect to it: both fail.'),
-          nodes: [node.id],
-          evidence: [
-            ...Object.entries(config?.announced ?? {}).map(([name, value]) =>
-              evidenceLine(node, `${name} ${value}`),
-            ),
-            observation(node, `${address}: ${wrong.met}`),
-          ],
-          explains: [
-            ...DISCONNECTED,
-            { rules: ['strangers', 'cluster-never-created', 'cut-peers', 'deaf-bus'] },
-          ],
-          remedy: repairWith({ kind: 'correctAnnouncement', nodes: [node.id] }),
-        },
-      ];
     }),
 };
 
@@ -502,12 +196,15 @@ export const lostMajority: Rule = {
 export const strangers: Rule = {
   id: 'strangers',
   needs: ['cluster'],
+  uses: ['container', 'config'],
   summary: 'A node is not part of the cluster that the others form',
   severities: ['error'],
   repairs: ['reintroduceNodes'],
   afterMs: 10_000,
   find: (snapshot) => {
     const { members, strangers: found } = parties(snapshot);
+    if (found.length > 0 && snapshot.origin === 'discovered' && isNeverCreated(clusteredIn(snapshot)))
+      return [];
     const ids = new Set(members.map((m) => m.view.myId));
     return found.map(({ node, view, self }): Match => {
       const others = view.peers.filter((p) => p.id !== view.myId);
@@ -526,13 +223,14 @@ export const strangers: Rule = {
         nodes: [node.id],
         evidence: [
           evidenceLine(node, `cluster_known_nodes:${view.peers.length}`),
+          ...(alone && node.evidence?.settings ? [settingLine(node, 'cluster-config-file')] : []),
           ...others.slice(0, 3).map((p) => evidenceLine(node, lineOf(p))),
         ],
         explains: self.slots.length > 0 && !elsewhere ? [{ rules: ['unassigned-slots', 'refuses-all'] }] : [],
         remedy:
           alone || !elsewhere
             ? repairWith({ kind: 'reintroduceNodes', nodes: [node.id] })
-            : advise(text('Leave it as it is, or flush it and let it join this cluster.')),
+            : advise(text('Leave it as it is, and keep the two clusters on separate networks.')),
       };
     });
   },

@@ -4,17 +4,9 @@ import { advise, type Remedy } from '../repair/repair';
 import type { TopologySnapshot } from '../snapshot';
 import { joinTexts } from '../text';
 import { arrangeByCause } from './causes';
-import {
-  cutPeers,
-  deafBus,
-  driftedAddress,
-  equalEpochs,
-  leftovers,
-  lostMajority,
-  misannounced,
-  sameNodeId,
-  strangers,
-} from './cluster-membership';
+import { driftedAddress, misannounced } from './cluster-addresses';
+import { cutPeers, deafBus } from './cluster-bus';
+import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster-membership';
 import {
   bareMaster,
   ownerAway,
@@ -88,6 +80,7 @@ import {
 } from './replication-links';
 import type { Finding, Rule } from './rule';
 import { searchCutOff } from './search';
+import { unwritableFile } from './sentinel-file';
 import { monitorsReplica, sentinelCannotReach, unreachableReplica, unresolvedName } from './sentinel-reach';
 import {
   noAuthPass,
@@ -97,7 +90,6 @@ import {
   quorumTooLarge,
   tilt,
   tooFewSentinels,
-  unwritableFile,
 } from './sentinel-settings';
 import {
   ghostFailover,

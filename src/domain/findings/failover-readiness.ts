@@ -1,9 +1,11 @@
-import { entranceWords, loginFault, PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../evidence';
+import { PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../evidence';
 import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { hasChosenNodes, ownSlots } from '../topology';
 import { membersIn } from './cluster-views';
+import { loginMismatch } from './links/handshake';
+import { LINK_INPUTS } from './links/link';
 import { brokenLinks } from './replication-links';
 import { evidenceLine, idsOf, type Match, observation, type Rule, shardsIn, someNames } from './rule';
 import { opinionsIn } from './sentinel-views';
@@ -22,29 +24,10 @@ const possibleLinks = (snapshot: TopologySnapshot): { replica: NodeSnapshot; mas
       .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
   );
 
-/** What is wrong with the login that one node would send to another; undefined if nothing is known to be. */
-function loginProblem(replica: NodeSnapshot, master: NodeSnapshot): string | undefined {
-  const [own, other] = [replica.evidence?.config, master.evidence?.config];
-  if (!own || !other) return undefined;
-  const login = own.masterLogin;
-  // Unlike a sentinel, a replica gives up if its password is not wanted.
-  if (login && login.user === undefined && other.access.unnamed === 'open') return 'masterauth is set';
-  const fault = loginFault(other.access, login);
-  return (
-    fault &&
-    {
-      noPassword: 'masterauth is not set',
-      noName: 'masteruser is not set',
-      unknownName: `masteruser ${login?.user}`,
-      wrongPassword: `masterauth is not a password of ${master.name}`,
-    }[fault]
-  );
-}
-
 export const failoverLogin: Rule = {
   id: 'failover-login',
   needs: ['config'],
-  uses: ['container', 'log'],
+  uses: LINK_INPUTS,
   summary: 'After a failover, a node could not log in to the new master',
   severities: ['warning', 'info'],
   repairs: ['setMasterPassword'],
@@ -52,10 +35,9 @@ export const failoverLogin: Rule = {
   find: (snapshot) => {
     const unlinked = new Set(brokenLinks(snapshot).map(({ node }) => node));
     const failing = possibleLinks(snapshot).flatMap(({ replica, master }) => {
-      const problem =
-        unlinked.has(replica) || unlinked.has(master) ? undefined : loginProblem(replica, master);
-      const access = master.evidence?.config?.access;
-      return problem && access ? { replica, master, problem, access } : [];
+      if (unlinked.has(replica) || unlinked.has(master)) return [];
+      const mismatch = loginMismatch({ kind: 'replication', from: replica, to: master });
+      return mismatch ? { replica, mismatch } : [];
     });
     if (failing.length === 0) return [];
     const nodes = [...new Set(failing.map(({ replica }) => replica))];
@@ -70,12 +52,7 @@ export const failoverLogin: Rule = {
         what: text('After a failover, {0} could not log in to the new master', someNames(nodes)),
         why: text('Any node can become a replica, so all the others must accept its masterauth.'),
         nodes: idsOf(nodes),
-        evidence: failing
-          .slice(0, 3)
-          .flatMap(({ replica, master, problem, access }) => [
-            observation(replica, problem),
-            observation(master, entranceWords(access)),
-          ]),
+        evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
         remedy: lacksPassword
           ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
           : advise(text('Set the same requirepass and masterauth on every node, or neither.')),

@@ -5,8 +5,10 @@ import { advise, repairWith } from '../repair/repair';
 import { onlyMaster } from '../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { addressOf, hostOf, nodeAt } from '../topology';
+import { addressOf, hostOf, keysOf, nodeAt } from '../topology';
 import { areApart, commonNetwork, networkWords } from './containers';
+import { LINK_INPUTS } from './links/link';
+import { portMismatch } from './links/route';
 import {
   evidenceLine,
   idsOf,
@@ -33,16 +35,20 @@ const clusterNeverCreated: Rule = {
     if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
     const nodes = clusteredIn(snapshot);
     if (!isNeverCreated(nodes)) return [];
+    const hasKeys = nodes.some(({ node }) => keysOf(node) > 0);
     return [
       {
         about: 'cluster',
-        what: text(
-          'This cluster was never created: its {0} nodes have not been joined',
-          snapshot.nodes.length,
-        ),
-        why: text(
-          '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN.',
-        ),
+        what: hasKeys
+          ? text('These {0} nodes have keys, but do not form a cluster: each is alone', snapshot.nodes.length)
+          : text('This cluster was never created: its {0} nodes have not been joined', snapshot.nodes.length),
+        why: hasKeys
+          ? text(
+              'They have lost their nodes.conf, or were never joined. “redis-cli --cluster create” refuses nodes with keys.',
+            )
+          : text(
+              '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN.',
+            ),
         nodes: nodes.map(({ node }) => node.id),
         evidence: nodes
           .slice(0, 6)
@@ -95,6 +101,7 @@ const isOwnContainer = (
 const sentinelWrongAddress: Rule = {
   id: 'sentinel-wrong-address',
   needs: ['container'],
+  uses: LINK_INPUTS,
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -115,10 +122,25 @@ const sentinelWrongAddress: Rule = {
     return [
       {
         about: sentinels.join(' '),
-        what: wrongAddress(first, master),
+        what: wrongAddress(first, someNames(lost.map(({ node }) => node)), master),
         why: text('They find replicas and each other only through the master, so there will be no failover.'),
         nodes: sentinels,
-        evidence: lost.map(viewLine),
+        evidence: [
+          ...lost
+            .slice(0, 1)
+            .flatMap(
+              ({ node: from, view }) =>
+                (master &&
+                  portMismatch({
+                    kind: 'monitoring',
+                    from,
+                    to: master,
+                    dialed: { host: view.masterIp, port: view.masterPort },
+                  })?.evidence) ??
+                [],
+            ),
+          ...lost.map(viewLine),
+        ],
         remedy: master
           ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
           : advise(
@@ -135,18 +157,24 @@ const sentinelWrongAddress: Rule = {
   },
 };
 
-function wrongAddress({ node, view }: MonitoringSentinel, master: NodeSnapshot | undefined): Text {
+function wrongAddress(
+  { node, view }: MonitoringSentinel,
+  names: string,
+  master: NodeSnapshot | undefined,
+): Text {
   const address = `${view.masterIp}:${view.masterPort}`;
   if (!master || isOwnContainer(view.masterIp, node, master))
     return text(
-      'Sentinels monitor the loopback address {0}, which is their own container, not the master’s',
+      'On {1}, “sentinel monitor” has the loopback address {0}, which is the sentinel’s own container',
       address,
+      names,
     );
   return text(
-    'Sentinels monitor {0}, but the master {1} is at {2}',
+    'On {3}, “sentinel monitor” has {0}, but the master {1} is at {2}',
     address,
     master.name,
     `${hostOf(master) ?? ''}:${master.port}`,
+    names,
   );
 }
 

@@ -4,6 +4,7 @@ import { advise } from '../repair/repair';
 import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 import { networksOf } from './containers';
+import { isProtected } from './links/handshake';
 import { type EvidenceLine, evidenceLine, idsOf, observation, type Rule, someNames } from './rule';
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from './symptoms';
 
@@ -150,14 +151,6 @@ export const loopbackOnly: Rule = {
     ];
   },
 };
-
-function isProtected({ answer, evidence }: NodeSnapshot): boolean {
-  const { settings, config, access = config?.access } = evidence ?? {};
-  if (!('server' in answer) || settings?.['protected-mode'] !== 'yes' || access?.unnamed !== 'open')
-    return false;
-  // Before 7.0, any bind setting turns protected mode off.
-  return Number.parseInt(answer.server.version, 10) >= 7 || !settings.bind;
-}
 
 export const protectedMode: Rule = {
   id: 'protected-mode',

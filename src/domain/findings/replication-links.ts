@@ -1,12 +1,16 @@
-import { isAddress } from '../addresses';
-import { entranceWords, loginFault } from '../evidence';
+import { fullSyncOf } from '../full-sync';
 import { type KnownMessage, meaningOf, SYNC_MESSAGES } from '../logs/known-messages';
 import { latestEntries, unresolvedNames } from '../logs/log-causes';
 import { advise, type Remedy, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { isAt, isMasterElsewhere, masterOf, nodeAt, observedRole } from '../topology';
-import { areApart, commonNetwork, networksOf } from './containers';
+import { isMasterElsewhere, masterOf, nodeAt, observedRole } from '../topology';
+import { areApart, commonNetwork } from './containers';
+import { checkLink } from './links/check-link';
+import { isLocal, isOwnHost } from './links/ends';
+import type { Mismatch } from './links/link';
+import { LINK_INPUTS } from './links/link';
+import { isRunning } from './links/unreached';
 import {
   type EvidenceLine,
   evidenceLine,
@@ -37,6 +41,7 @@ interface BrokenLink extends ReplicaNode {
   /** The node at that address; undefined if it is none of this topology's nodes. */
   readonly master: NodeSnapshot | undefined;
   readonly cause: LinkCause;
+  readonly mismatch: Mismatch | undefined;
 }
 
 /**
@@ -44,91 +49,64 @@ interface BrokenLink extends ReplicaNode {
  * wrong address, which is a finding about the master.
  */
 export function brokenLinks(snapshot: TopologySnapshot): BrokenLink[] {
-  return replicasIn(snapshot)
-    .filter(({ facts }) => facts.link === 'down')
-    .filter(({ node, facts }) => !facts.syncInProgress || meaningOf(node.evidence?.linkError, SYNC_MESSAGES))
-    .filter(({ node }) => !masterOf(node, snapshot)?.evidence?.misannounced)
-    .map((replica) => {
-      const { masterHost, masterPort } = replica.facts;
-      const master = nodeAt(snapshot, masterHost, masterPort);
-      const cause = causeOf(replica, master, snapshot);
-      return { ...replica, master, cause, address: `${masterHost}:${masterPort}` };
-    });
+  return replicasIn(snapshot).flatMap(({ node, facts }) => {
+    if (facts.link === 'up' || masterOf(node, snapshot)?.evidence?.misannounced) return [];
+    const sync = fullSyncOf(node, snapshot);
+    const hasFailed = meaningOf(node.evidence?.linkError, SYNC_MESSAGES) !== undefined;
+    if (sync === 'accepted' && !hasFailed) return [];
+    const dialed = { host: facts.masterHost, port: facts.masterPort };
+    const master = nodeAt(snapshot, dialed.host, dialed.port);
+    const to = master?.container ? master : (meantMaster({ node, facts }, snapshot) ?? master);
+    const mismatch =
+      to && to !== node && (isRunning(to) || areApart(node, to))
+        ? checkLink({ kind: 'replication', from: node, to, dialed }, snapshot)
+        : undefined;
+    const link = { node, facts, master, mismatch, address: `${dialed.host}:${dialed.port}` };
+    const cause = causeOf(link, snapshot);
+    return sync === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
+  });
 }
 
-function causeOf(
-  { node, facts }: ReplicaNode,
-  master: NodeSnapshot | undefined,
-  snapshot: TopologySnapshot,
-): LinkCause {
-  if (master === node || isLoopback(facts.masterHost, facts.masterPort, node)) return 'itself';
+/** The data node on the host that a replica dials, whatever its port. */
+function meantMaster({ node, facts }: ReplicaNode, { nodes }: TopologySnapshot): NodeSnapshot | undefined {
+  const there = nodes.filter(
+    (n) => n !== node && n.container && n.intended !== 'sentinel' && isOwnHost(n, facts.masterHost),
+  );
+  return there.length === 1 ? there[0] : there.find((n) => observedRole(n) === 'master');
+}
+
+/** The mismatches that have a rule of their own. */
+const CAUSES: Partial<Record<Mismatch['aspect'], LinkCause>> = {
+  network: 'otherNetwork',
+  port: 'wrongPort',
+  protectedMode: 'protectedMode',
+  noPassword: 'noPassword',
+  noName: 'wrongPassword',
+  unknownName: 'wrongPassword',
+  wrongPassword: 'wrongPassword',
+};
+
+function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
+  const { node, facts, master, mismatch } = link;
+  if (master === node || (isLocal(facts.masterHost) && facts.masterPort === node.port)) return 'itself';
   if (master && isInRing(node, snapshot)) return 'ring';
-  if (master && areApart(node, master)) return 'otherNetwork';
-  const { linkError = '' } = node.evidence ?? {};
-  if (master?.answer.kind === 'data') {
-    if (/WRONGPASS|invalid password|invalid username-password/i.test(linkError)) return 'wrongPassword';
-    const fault = faultOfLogin(node, master);
-    if (fault) return fault === 'noPassword' ? 'noPassword' : 'wrongPassword';
-    if (/NOAUTH/.test(linkError)) return 'noPassword';
-    if (/-DENIED|protected mode/.test(linkError)) return 'protectedMode';
-  }
   if (master?.answer.kind === 'sentinel') return 'wrongPort';
+  if (mismatch) return CAUSES[mismatch.aspect] ?? 'syncFails';
   if (master && master.answer.kind !== 'data') return 'masterAway';
-  const host = snapshot.nodes.find((n) => n.container !== undefined && isAt(n, facts.masterHost, n.port));
-  if (!master && host) return 'wrongPort';
-  if (/WRONGPASS|invalid password/i.test(linkError)) return 'wrongPassword';
+  if (!master && meantMaster(link, snapshot)) return 'wrongPort';
+  // The settings agree, or could not be read.
+  const { linkError = '' } = node.evidence ?? {};
+  if (/WRONGPASS|invalid password|invalid username-password/i.test(linkError)) return 'wrongPassword';
   if (/NOAUTH/.test(linkError)) return 'noPassword';
   if (/-DENIED|protected mode/.test(linkError)) return 'protectedMode';
-  if (syncObstacle({ node, facts }, master)) return 'syncFails';
+  if (loggedObstacle(node)) return 'syncFails';
   return master ? 'unexplained' : 'refused';
 }
 
-/** Why a replica cannot synchronize, according to both configurations and its log. */
-function syncObstacle(
-  { node, facts }: ReplicaNode,
-  master: NodeSnapshot | undefined,
-): Omit<KnownMessage, 'pattern'> | undefined {
-  const usesTls = node.evidence?.settings?.['tls-replication'];
-  const ports = master?.evidence?.settings;
-  if (usesTls === 'no' && ports?.['tls-port'] === String(facts.masterPort))
-    return {
-      cause: text('it connects without TLS to the master’s TLS port'),
-      advice: text('Set “tls-replication yes” on every node, including sentinels.'),
-    };
-  if (usesTls === 'yes' && ports?.port === String(facts.masterPort))
-    return {
-      cause: text('it connects with TLS to a port without TLS'),
-      advice: text('Use the master’s tls-port, or set “tls-replication no”.'),
-    };
-  const line = node.evidence?.linkError ?? '';
-  if (master && line.includes('refused') && bindsElsewhere(master, node))
-    return {
-      cause: text('the master does not listen on their common network (bind {0})', ports?.bind ?? ''),
-      advice: text('Change the line to “bind 0.0.0.0”, set a password, and restart the container.'),
-    };
+function loggedObstacle({ evidence }: NodeSnapshot): KnownMessage | undefined {
   // An error that the master sends about its own disk is a finding about the master.
-  return line.includes('MISCONF') ? undefined : meaningOf(line, SYNC_MESSAGES);
+  return evidence?.linkError?.includes('MISCONF') ? undefined : meaningOf(evidence?.linkError, SYNC_MESSAGES);
 }
-
-/** Whether a server is bound to specific addresses, none of which is on a network of the client. */
-function bindsElsewhere({ evidence }: NodeSnapshot, client: NodeSnapshot): boolean {
-  const bound = (evidence?.settings?.bind ?? '').split(' ').map((address) => address.replace(/^-/, ''));
-  const common = (evidence?.container?.networks ?? []).filter(({ name }) =>
-    networksOf(client)?.includes(name),
-  );
-  const usable = ['0.0.0.0', ...common.map(({ address }) => address)];
-  return bound.every((address) => isAddress(address) && !usable.includes(address));
-}
-
-/** Why the master rejects a replica's login, as far as their configurations show. */
-function faultOfLogin(replica: NodeSnapshot, master: NodeSnapshot | undefined) {
-  const { config } = replica.evidence ?? {};
-  const { access } = master?.evidence?.config ?? {};
-  return config && access && loginFault(access, config.masterLogin);
-}
-
-const isLoopback = (host: string, port: number, node: NodeSnapshot): boolean =>
-  (host === 'localhost' || host.startsWith('127.')) && port === node.port;
 
 /** Whether following the chain of masters from a replica leads back to it. */
 function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
@@ -142,12 +120,11 @@ function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
 }
 
 /** What a replica reports about its broken link. */
-function linkEvidence({ node, facts, master, cause }: BrokenLink): EvidenceLine[] {
+function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): EvidenceLine[] {
   const seconds =
     facts.linkDownSeconds === undefined ? '' : `, master_link_down_since_seconds:${facts.linkDownSeconds}`;
   const state = evidenceLine(node, `${linkFields(facts)}${seconds}`);
   const log = node.evidence?.linkError;
-  const login = cause === 'noPassword' || cause === 'wrongPassword' ? loginEvidence(node, master) : [];
   const rejectsReads = node.evidence?.settings?.['replica-serve-stale-data'] === 'no';
   const peerLog = cause === 'unexplained' ? latestEntries(master?.evidence?.log ?? [], 10_000) : [];
   const peerError = peerLog.findLast(
@@ -156,24 +133,12 @@ function linkEvidence({ node, facts, master, cause }: BrokenLink): EvidenceLine[
   );
   return [
     state,
+    ...(mismatch?.evidence ?? []),
     ...(log === undefined ? [] : [evidenceLine(node, log)]),
-    ...login,
     ...(master && peerError ? [evidenceLine(master, peerError.message)] : []),
     ...(rejectsReads
       ? [evidenceLine(node, 'replica-serve-stale-data no'), observation(node, 'reads fail with MASTERDOWN')]
       : []),
-  ];
-}
-
-/** How the replica logs in, and whom the master lets in. */
-function loginEvidence(node: NodeSnapshot, master: NodeSnapshot | undefined): EvidenceLine[] {
-  const { config } = node.evidence ?? {};
-  const { access } = master?.evidence?.config ?? {};
-  const login = config?.masterLogin;
-  const user = login?.user === undefined ? 'no masteruser' : `masteruser ${login.user}`;
-  return [
-    ...(config ? [observation(node, login ? `masterauth is set, ${user}` : 'masterauth is not set')] : []),
-    ...(master && access ? [observation(master, entranceWords(access))] : []),
   ];
 }
 
@@ -185,7 +150,7 @@ export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined
   return more.length === 0 ? master : undefined;
 }
 
-interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'uses' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'summary' | 'repairs' | 'settleMs'> {
   readonly what: (link: BrokenLink) => Text;
   readonly why: Text;
   readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Remedy;
@@ -195,6 +160,7 @@ interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'uses' | 'summary' | 'rep
 function linkRule(cause: LinkCause, { what, why, remedy, ...rule }: LinkRule): Rule {
   return {
     ...rule,
+    uses: LINK_INPUTS,
     severities: ['error'],
     afterMs: 8000,
     find: (snapshot) =>
@@ -209,6 +175,10 @@ function linkRule(cause: LinkCause, { what, why, remedy, ...rule }: LinkRule): R
           remedy: remedy(link, onlyMaster(snapshot)),
           explains: [
             ...symptomsOfLostReplica(link.node, snapshot),
+            // It is running, and keeps us out as well.
+            ...(link.mismatch && link.master && isRunning(link.master) && !observedRole(link.master)
+              ? [{ rules: ['no-master'] as const }]
+              : []),
             ...(link.facts.priority === 0 ? [] : [{ rules: ['no-candidate'] as const }]),
             ...(cause === 'syncFails' && link.master
               ? [{ rules: ['sync-loop'] as const, on: [link.master.id] }]
@@ -227,7 +197,6 @@ const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefin
 export const linkOtherNetwork = linkRule('otherNetwork', {
   id: 'link-other-network',
   needs: ['container'],
-  uses: ['config', 'log'],
   summary: 'A replica shares no network with its master',
   repairs: ['joinNetwork'],
   what: ({ node, address }) => text('{0} shares no network with its master {1}', node.name, address),
@@ -245,7 +214,6 @@ export const linkOtherNetwork = linkRule('otherNetwork', {
 export const linkProtectedMode = linkRule('protectedMode', {
   id: 'link-protected-mode',
   needs: ['log'],
-  uses: ['container', 'config'],
   summary: 'A master in protected mode rejects its replica',
   repairs: [],
   what: ({ node, address }) =>
@@ -257,7 +225,6 @@ export const linkProtectedMode = linkRule('protectedMode', {
 export const linkRefused = linkRule('refused', {
   id: 'link-refused',
   needs: [],
-  uses: ['container', 'config', 'log'],
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: ({ node, address, facts: { masterHost } }) => {
@@ -272,7 +239,6 @@ export const linkRefused = linkRule('refused', {
 export const linkRing = linkRule('ring', {
   id: 'link-ring',
   needs: [],
-  uses: ['container', 'config', 'log'],
   summary: 'Replicas replicate each other',
   repairs: ['repoint', 'takeOver'],
   what: ({ node, address }) => text('{0} replicates {1}, which in turn replicates it', node.name, address),
@@ -285,7 +251,6 @@ export const linkRing = linkRule('ring', {
 export const linkToItself = linkRule('itself', {
   id: 'link-to-itself',
   needs: [],
-  uses: ['container', 'config', 'log'],
   summary: 'A replica is configured to replicate itself',
   repairs: ['repoint'],
   what: ({ node, address }) => text('{0} is configured to replicate itself ({1})', node.name, address),
@@ -296,7 +261,6 @@ export const linkToItself = linkRule('itself', {
 export const linkUnexplained = linkRule('unexplained', {
   id: 'link-unexplained',
   needs: [],
-  uses: ['container', 'config', 'log'],
   summary: 'A replica is not connected to its master, although the master responds',
   repairs: [],
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
@@ -317,23 +281,21 @@ export const linkUnexplained = linkRule('unexplained', {
 export const syncFails = linkRule('syncFails', {
   id: 'sync-fails',
   needs: ['config', 'log'],
-  uses: ['container'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
-  repairs: [],
+  repairs: ['setMasterPassword', 'setConfig'],
   what: (link) =>
     text(
       '{0} cannot synchronize with its master: {1}',
       link.node.name,
-      syncObstacle(link, link.master)?.cause ?? '',
+      (link.mismatch ?? loggedObstacle(link.node))?.cause ?? '',
     ),
   why: text('This replica is becoming outdated.'),
-  remedy: (link) => advise(text('{0}', syncObstacle(link, link.master)?.advice ?? '')),
+  remedy: ({ node, mismatch }) => mismatch?.remedy ?? advise(text('{0}', loggedObstacle(node)?.advice ?? '')),
 });
 
 export const linkWithoutPassword = linkRule('noPassword', {
   id: 'link-without-password',
   needs: ['config'],
-  uses: ['container', 'log'],
   summary: 'A replica sends no password, but its master requires one',
   repairs: ['setMasterPassword'],
   what: ({ node, address }) =>
@@ -345,7 +307,6 @@ export const linkWithoutPassword = linkRule('noPassword', {
 export const linkWrongPassword = linkRule('wrongPassword', {
   id: 'link-wrong-password',
   needs: ['config'],
-  uses: ['container', 'log'],
   summary: 'A master rejects the user or password of its replica',
   repairs: ['setMasterPassword'],
   what: ({ node, address }) =>
@@ -357,7 +318,6 @@ export const linkWrongPassword = linkRule('wrongPassword', {
 export const linkWrongPort = linkRule('wrongPort', {
   id: 'link-wrong-port',
   needs: [],
-  uses: ['container', 'config', 'log'],
   summary: 'A replica looks for its master at the wrong port',
   repairs: ['repoint'],
   what: ({ node, address }) =>

@@ -8,6 +8,7 @@ import { masterPlace } from '../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { isMasterElsewhere, masterOf, observedRole, rightfulMaster } from '../topology';
+import { LINK_INPUTS } from './links/link';
 import { brokenLinks, onlyMaster } from './replication-links';
 import {
   evidenceLine,
@@ -25,7 +26,7 @@ import {
 export const chainedReplica: Rule = {
   id: 'chained-replica',
   needs: [],
-  uses: ['container', 'config', 'log'],
+  uses: LINK_INPUTS,
   summary: 'A replica replicates another replica',
   severities: ['warning'],
   repairs: ['repoint'],
@@ -188,7 +189,7 @@ const versionOf = ({ product, version }: Server): string => `${product} ${versio
 export const demotedMaster: Rule = {
   id: 'demoted-master',
   needs: ['container'],
-  uses: ['config', 'log'],
+  uses: LINK_INPUTS,
   summary: 'A master was made a replica of an unknown server while it was running',
   severities: ['error'],
   repairs: ['takeOver'],
@@ -225,7 +226,7 @@ export const demotedMaster: Rule = {
 export const noMaster: Rule = {
   id: 'no-master',
   needs: [],
-  uses: ['container', 'config', 'log'],
+  uses: LINK_INPUTS,
   summary: 'No master is responding',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],

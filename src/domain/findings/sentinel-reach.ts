@@ -1,24 +1,37 @@
-import { isAddress } from '../addresses';
-import { loginFault } from '../evidence';
 import { isDown } from '../hearsay';
 import { UNRESOLVED_NAME } from '../logs/known-messages';
 import { unresolvedNames } from '../logs/log-causes';
-import { advise, type Remedy, repairWith } from '../repair/repair';
+import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { type Text, text } from '../text';
-import { hostOf, isAt, masterOf, nodeAt, observedRole } from '../topology';
-import { areApart, commonNetwork } from './containers';
+import { text } from '../text';
+import { isAt, masterOf, nodeAt, observedRole } from '../topology';
+import { areApart } from './containers';
+import { checkLink } from './links/check-link';
+import { announcementOf, hasName } from './links/ends';
+import type { Link } from './links/link';
+import { LINK_INPUTS } from './links/link';
+import {
+  alsoUnreached,
+  type DownLink,
+  describeUnreached,
+  isRunning,
+  type Unreached,
+  unreachedNodes,
+} from './links/unreached';
 import { onlyMaster } from './replication-links';
 import {
   evidenceLine,
   groupBy,
   idsOf,
   type Match,
+  observation,
+  oncePerSnapshot,
   type Rule,
-  replicasIn,
+  type Symptoms,
   someNames,
   wakeNodes,
 } from './rule';
+import type { MonitoringSentinel } from './sentinel-views';
 import { idsOfSentinels, opinionsIn } from './sentinel-views';
 import { MISSING_SENTINELS, SENTINELS_WITHOUT_MASTER } from './symptoms';
 
@@ -34,9 +47,6 @@ export function missesPeer({ answer }: NodeSnapshot): boolean {
     )
   );
 }
-
-const hasName = (node: NodeSnapshot, name: string): boolean =>
-  isAt(node, name, node.port) || node.evidence?.container?.names?.includes(name) === true;
 
 export const unresolvedName: Rule = {
   id: 'unresolved-name',
@@ -80,153 +90,139 @@ export const unresolvedName: Rule = {
   },
 };
 
-/** Why sentinels cannot use a node that responds to us, if the configurations show it. */
-function obstacle(
-  sentinels: readonly NodeSnapshot[],
-  target: NodeSnapshot,
-): { cause: Text; remedy: Remedy } | undefined {
-  const { settings = {}, access } = target.evidence ?? {};
-  const apart = sentinels.filter((sentinel) => areApart(sentinel, target));
-  const network = commonNetwork([target]);
-  const prefix = target.intended === 'sentinel' ? 'sentinel announce' : 'replica-announce';
-  const host = settings[`${prefix}-ip`] || hostOf(target);
-  const port = Number(settings[`${prefix}-port`]) || target.port;
-  const isOwnAddress =
-    port === target.port &&
-    (host === hostOf(target) || (!isAddress(host ?? '') && hasName(target, host ?? '')));
-  if (observedRole(target) !== 'master' && host !== undefined) {
-    if (
-      !isAddress(host) &&
-      sentinels.some(
-        ({ evidence }) => evidence?.settings && evidence.settings['sentinel resolve-hostnames'] !== 'yes',
-      )
-    )
-      return {
-        cause: text('sentinels do not resolve host names unless they are told to'),
-        remedy: advise(
-          text(
-            'Add “sentinel resolve-hostnames yes” to the configuration file (Redis 6.2 or later), or use an IP address.',
-          ),
-        ),
-      };
-    if (!isOwnAddress)
-      return {
-        cause: text('it announces the address {0}', `${host}:${port}`),
-        remedy: advise(
-          text(
-            'Remove “{0}” and “{1}”, or set them to an address at which the sentinels can reach it.',
-            `${prefix}-ip`,
-            `${prefix}-port`,
-          ),
-        ),
-      };
-  }
-  if (apart.length > 0 && network !== undefined)
-    return {
-      cause: text('they share no network'),
-      remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
-    };
-  if (
-    settings.port === '0' &&
-    sentinels.some(({ evidence }) => evidence?.settings && evidence.settings['tls-replication'] !== 'yes')
-  )
-    return {
-      cause: text('it accepts only TLS connections'),
-      remedy: advise(text('Set “tls-replication yes” on every node, including sentinels.')),
-    };
-  if (
-    target.intended === 'sentinel' &&
-    access &&
-    sentinels.some(({ evidence }) => evidence?.file && loginFault(access, evidence.file.peerLogin))
-  )
-    return {
-      cause: text('it requires a password that they do not have'),
-      remedy: advise(
-        text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.'),
-      ),
-    };
-  return undefined;
+interface Listed {
+  readonly ip: string;
+  readonly port: number;
+  readonly runId: string;
+  readonly flags: readonly string[];
 }
 
-/** One sentinel's reason not to count on a node. */
-interface Complaint {
-  readonly sentinel: NodeSnapshot;
-  readonly target: NodeSnapshot;
-  readonly words: string;
+/** A sentinel's link to a node, unless it lists that node as reached. */
+function linkIfDown(link: Link, listed: readonly Listed[]): DownLink[] {
+  const { from, to } = link;
+  const id = to.answer.kind === 'sentinel' ? to.answer.myId : runIdOf(to);
+  const isTarget = ({ ip, port, runId }: Listed): boolean => (id ? runId === id : isAt(to, ip, port));
+  if (listed.some((one) => isTarget(one) && !isDown(one.flags))) return [];
+  const announced = announcementOf(link).host?.value;
+  const entry =
+    listed.find(isTarget) ?? listed.find(({ ip, port }) => ip === announced || isAt(to, ip, port));
+  const line = entry
+    ? evidenceLine(from, `${entry.ip}:${entry.port} ${entry.flags.join(',')}`)
+    : observation(from, `does not list ${to.name}`);
+  return [{ ...link, dialed: entry && { host: entry.ip, port: entry.port }, line }];
 }
 
-function matchesOf(
-  complaints: readonly Complaint[],
-  rest: (target: NodeSnapshot, isExplained: boolean) => Pick<Match, 'why' | 'explains'>,
-): Match[] {
-  return groupBy(complaints, ({ target }) => target).map((same) => {
-    const [{ target }] = same;
-    const sentinels = same.map(({ sentinel }) => sentinel);
-    const found = obstacle(sentinels, target);
-    const what = text('{0} cannot reach {1}', someNames(sentinels), target.name);
-    return {
-      about: target.id,
-      what: found ? text('{0}: {1}', what, found.cause) : what,
-      nodes: [target.id],
-      evidence: same.slice(0, 6).map(({ sentinel, words }) => evidenceLine(sentinel, words)),
-      remedy:
-        found?.remedy ??
-        advise(
-          text(
-            'Networks, announced addresses and logins show no cause. Try to connect to it from a sentinel’s container.',
-          ),
-        ),
-      ...rest(target, found !== undefined),
-    };
+function downLinksOf(
+  { node: from, view, answer }: MonitoringSentinel,
+  snapshot: TopologySnapshot,
+): DownLink[] {
+  const { masterIp: ip, masterPort: port, flags } = view;
+  const master = nodeAt(snapshot, ip, port);
+  const links = snapshot.nodes.flatMap((to): DownLink[] => {
+    if (to === from) return [];
+    if (to.intended === 'sentinel') return linkIfDown({ kind: 'voting', from, to }, view.otherSentinels);
+    const link = { kind: 'monitoring', from, to } as const;
+    if (to !== master)
+      return isCandidate(to, view.masterRunId, snapshot) ? linkIfDown(link, view.replicas) : [];
+    return observedRole(to) === 'replica'
+      ? []
+      : linkIfDown(link, [{ ip, port, flags, runId: runIdOf(to) ?? '' }]);
   });
+  // In TILT mode, a sentinel does not update its flags. One that has not heard of another is `sentinels-apart`.
+  const isEvident = ({ kind, dialed }: Link): boolean =>
+    !answer.tilt && (kind !== 'voting' || dialed !== undefined);
+  return links.filter((link) => isRunning(link.to) && (isEvident(link) || checkLink(link, snapshot)));
+}
+
+/** Whether a sentinel that knows this master should be able to promote the node. */
+function isCandidate(
+  node: NodeSnapshot,
+  masterRunId: string | undefined,
+  snapshot: TopologySnapshot,
+): boolean {
+  if (!masterRunId || node.evidence?.settings?.['replica-announced'] === 'no') return false;
+  if (node.answer.kind !== 'data') return true;
+  const facts = node.answer.replication;
+  return (
+    facts.role === 'replica' &&
+    facts.link === 'up' &&
+    facts.priority !== 0 &&
+    runIdOf(masterOf(node, snapshot)) === masterRunId
+  );
+}
+
+const unreachedBySentinels = oncePerSnapshot((snapshot): readonly Unreached[] =>
+  unreachedNodes(
+    opinionsIn(snapshot).flatMap((sentinel) => downLinksOf(sentinel, snapshot)),
+    snapshot,
+  ),
+);
+
+const isReplica = ({ to }: Unreached, snapshot: TopologySnapshot): boolean =>
+  to.intended !== 'sentinel' &&
+  !opinionsIn(snapshot).some(({ view }) => isAt(to, view.masterIp, view.masterPort));
+
+/** @param symptoms what follows if the cause is known */
+function matchOf(
+  one: Unreached,
+  snapshot: TopologySnapshot,
+  symptoms: readonly Symptoms[],
+): Omit<Match, 'why'> {
+  const { mismatch } = one;
+  return {
+    ...describeUnreached(one),
+    remedy:
+      mismatch?.remedy ??
+      advise(
+        text(
+          'Networks, announced addresses and logins show no cause. Try to connect to it from a sentinel’s container.',
+        ),
+      ),
+    explains: [
+      ...(isReplica(one, snapshot) ? [] : [MISSING_SENTINELS]),
+      ...(mismatch
+        ? [
+            ...symptoms,
+            {
+              rules: ['sentinel-cannot-reach', 'unreachable-replica'] as const,
+              on: alsoUnreached(mismatch, unreachedBySentinels(snapshot)),
+            },
+          ]
+        : []),
+    ],
+  };
 }
 
 export const sentinelCannotReach: Rule = {
   id: 'sentinel-cannot-reach',
   needs: [],
-  uses: ['container', 'config', 'acl', 'file'],
+  uses: LINK_INPUTS,
   summary: 'Sentinels cannot reach a master or another sentinel that is responding',
   severities: ['warning'],
   repairs: ['joinNetwork'],
   afterMs: 15_000,
   settleMs: 3000,
-  find: (snapshot) => {
-    const opinions = opinionsIn(snapshot);
-    const complaints = opinions.flatMap(({ node: sentinel, view, answer }) => {
-      const master = nodeAt(snapshot, view.masterIp, view.masterPort);
-      const peers = [
-        {
-          ip: view.masterIp,
-          port: view.masterPort,
-          flags: view.flags,
-          target: master && observedRole(master) === 'master' ? master : undefined,
-        },
-        ...view.otherSentinels.map((peer) => ({
-          ...peer,
-          target: opinions.find((o) => o.answer.myId === peer.runId)?.node,
-        })),
-      ];
-      // In TILT mode, a sentinel does not update its flags.
-      return peers.flatMap(({ ip, port, flags, target }) =>
-        target && isDown(flags) && !answer.tilt
-          ? { sentinel, target, words: `${ip}:${port} ${flags.join(',')}` }
-          : [],
-      );
-    });
-    return matchesOf(complaints, (target, isExplained) => ({
-      why: text('The node is responding, but these sentinels consider it down, so a failover may not work.'),
-      explains:
-        target.intended === 'sentinel'
-          ? [MISSING_SENTINELS]
-          : [isExplained ? SENTINELS_WITHOUT_MASTER : MISSING_SENTINELS],
-    }));
-  },
+  find: (snapshot) =>
+    unreachedBySentinels(snapshot)
+      .filter((one) => !isReplica(one, snapshot))
+      .map((one) => ({
+        ...matchOf(
+          one,
+          snapshot,
+          one.to.intended === 'sentinel'
+            ? [{ rules: ['unresolved-name', 'stale-sentinels'] }]
+            : [SENTINELS_WITHOUT_MASTER, { rules: ['no-master', 'masters-differ'] }],
+        ),
+        why: text(
+          'The node is responding, but these sentinels consider it down, so a failover may not work.',
+        ),
+      })),
 };
 
 export const unreachableReplica: Rule = {
   id: 'unreachable-replica',
   needs: [],
-  uses: ['container', 'config', 'acl', 'file'],
+  uses: LINK_INPUTS,
   summary: 'Sentinels do not know a replica, or cannot reach it',
   severities: ['warning'],
   repairs: ['joinNetwork'],
@@ -234,27 +230,13 @@ export const unreachableReplica: Rule = {
   afterMs: 20_000,
   settleMs: 12_000,
   find: (snapshot) =>
-    matchesOf(unusableReplicas(snapshot), (_, isExplained) => ({
-      why: text('Sentinels promote only a replica that they are connected to.'),
-      explains: isExplained ? [{ rules: ['stale-replicas', 'unresolved-name'] }] : [],
-    })),
+    unreachedBySentinels(snapshot)
+      .filter((one) => isReplica(one, snapshot))
+      .map((one) => ({
+        ...matchOf(one, snapshot, [{ rules: ['stale-replicas', 'unresolved-name'] }]),
+        why: text('Sentinels promote only a replica that they are connected to.'),
+      })),
 };
-
-function unusableReplicas(snapshot: TopologySnapshot): Complaint[] {
-  return opinionsIn(snapshot).flatMap(({ node: sentinel, view, answer }) =>
-    replicasIn(snapshot).flatMap(({ node: target, facts }) => {
-      const isCandidate =
-        facts.link === 'up' &&
-        facts.priority !== 0 &&
-        target.evidence?.settings?.['replica-announced'] !== 'no';
-      const knowsMaster = view.masterRunId && runIdOf(masterOf(target, snapshot)) === view.masterRunId;
-      if (!isCandidate || !knowsMaster || answer.tilt) return [];
-      if (view.replicas.some(({ runId, flags }) => runId === runIdOf(target) && !isDown(flags))) return [];
-      const listed = view.replicas.map(({ ip, port, flags }) => `${ip}:${port} ${flags.join(',')}`);
-      return { sentinel, target, words: listed.join('; ') || '(lists no replica)' };
-    }),
-  );
-}
 
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
   node?.answer.kind === 'data' ? node.answer.server.runId : undefined;

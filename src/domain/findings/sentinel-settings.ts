@@ -1,18 +1,18 @@
-import { entranceWords, isBelow, type LoginFault, loginFault, type MonitoredEvidence } from '../evidence';
+import type { MonitoredEvidence } from '../evidence';
 import { formatDuration } from '../format';
-import { DISK_MESSAGES, meaningOf } from '../logs/known-messages';
-import { configSaveErrorLine } from '../logs/log-causes';
 import { advise, type Repair, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import type { SentinelSpec } from '../spec';
 import { type Text, text } from '../text';
 import { hasChosenNodes, masterOf, observedRole } from '../topology';
+import { loginMismatch } from './links/handshake';
+import type { Mismatch } from './links/link';
+import type { EvidenceLine } from './rule';
 import {
   evidenceLine,
   idsOf,
   type Match,
   namesOf,
-  observation,
   type Rule,
   replicasIn,
   sentinelsIn,
@@ -25,15 +25,14 @@ import {
   monitoredIn,
   opinionsIn,
 } from './sentinel-views';
-import { exitsOf, SENTINELS_WITHOUT_MASTER } from './symptoms';
+import { SENTINELS_WITHOUT_MASTER } from './symptoms';
 
 /** A sentinel whose login, according to its configuration file, is rejected by a server it monitors. */
 interface Refused {
   readonly sentinel: MonitoringSentinel;
   readonly by: NodeSnapshot;
-  readonly fault: LoginFault;
-  /** The login as configured, without the password. */
-  readonly words: string;
+  readonly fault: Mismatch['aspect'];
+  readonly evidence: readonly EvidenceLine[];
 }
 
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
@@ -61,25 +60,11 @@ export const noAuthPass: Rule = {
 };
 
 function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Refused | undefined {
-  const { file } = sentinel.node.evidence ?? {};
-  if (!file) return undefined;
-  const { masterName } = sentinel.view;
-  const login = file.logins.find(({ name }) => name === masterName);
   const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
   for (const by of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
-    const access =
-      by.intended === 'sentinel' ? undefined : (by.evidence?.config?.access ?? by.evidence?.access);
-    // A sentinel ignores a rejected login, so it works anyway if the server lets everyone in.
-    if (!access || access.unnamed === 'open') continue;
-    const fault = loginFault(access, login);
-    if (!fault) continue;
-    const words = {
-      noPassword: `no auth-pass for ${masterName}`,
-      noName: `auth-pass for ${masterName}, but no auth-user`,
-      unknownName: `auth-user ${masterName} ${login?.user}`,
-      wrongPassword: `auth-pass for ${masterName} is not a password of ${by.name}`,
-    };
-    return { sentinel, by, fault, words: words[fault] };
+    const mismatch =
+      by.intended !== 'sentinel' && loginMismatch({ kind: 'monitoring', from: sentinel.node, to: by });
+    if (mismatch) return { sentinel, by, fault: mismatch.aspect, evidence: mismatch.evidence };
   }
   return undefined;
 }
@@ -88,24 +73,21 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Matc
   const [first] = refused;
   if (!first) return [];
   const sentinels = refused.map((r) => r.sentinel.node);
-  const { access } = first.by.evidence?.config ?? {};
   return [
     {
       about: idsOf(sentinels).join(' '),
-      what: what(namesOf(sentinels)),
+      what:
+        observedRole(first.by) === 'master' || first.fault === 'wrongPassword'
+          ? what(namesOf(sentinels))
+          : text('These sentinels cannot log in to {0}: {1}', first.by.name, namesOf(sentinels)),
       why: text(
         'The master rejects their commands, so they consider it down and cannot promote a replica either.',
       ),
       nodes: idsOf(sentinels),
-      evidence: [
-        ...(access ? [observation(first.by, entranceWords(access))] : []),
-        ...refused.map(({ sentinel: { node, view }, words }) =>
-          observation(node, `${words}; ${view.flags.join(',')}`),
-        ),
-      ],
+      evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
       // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
       remedy:
-        first.fault === 'wrongPassword' && observedRole(first.by) === 'replica'
+        observedRole(first.by) !== 'master'
           ? advise(text('Set the same requirepass and masterauth on every node, or neither.'))
           : repairWith({
               kind: 'setSentinelPassword',
@@ -385,75 +367,3 @@ export const tooFewSentinels: Rule = {
     ];
   },
 };
-
-/** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */
-export const unwritableFile: Rule = {
-  id: 'unwritable-file',
-  needs: ['container', 'file'],
-  uses: ['log'],
-  summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
-  severities: ['error'],
-  repairs: ['moveSentinelFile'],
-  afterMs: 0,
-  find: ({ nodes }) => {
-    const stuck = nodes.flatMap((node) => {
-      const path = node.evidence?.file?.path;
-      const mount = path === undefined ? undefined : mountOf(node, path);
-      return path !== undefined && mount ? [{ node, path, mount }] : [];
-    });
-    const [first] = stuck;
-    if (!first) return failedSaves(nodes);
-    const sentinels = stuck.map((s) => s.node);
-    return [
-      {
-        about: idsOf(sentinels).join(' '),
-        what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
-        why: text(
-          'A sentinel saves by replacing its configuration file, which fails if the file itself is mounted (“Device or resource busy”). After a restart it has forgotten the failover and the other sentinels.',
-        ),
-        nodes: idsOf(sentinels),
-        evidence: stuck.map(({ node, path, mount }) =>
-          observation(node, `${mount.type} ${mount.source} → ${path}`),
-        ),
-        remedy: repairWith({ kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path }),
-        explains: exitsOf(
-          sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable')),
-        ),
-      },
-    ];
-  },
-};
-
-/** Sentinels whose log says that they cannot save, although their mounts would allow it. */
-function failedSaves(nodes: readonly NodeSnapshot[]): Match[] {
-  const failed = nodes.flatMap((node) => {
-    const line = node.answer.kind === 'sentinel' ? configSaveErrorLine(node.evidence?.log ?? []) : undefined;
-    return line === undefined ? [] : { node, line };
-  });
-  if (failed.length === 0) return [];
-  const sentinels = failed.map(({ node }) => node);
-  return [
-    {
-      about: idsOf(sentinels).join(' '),
-      what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
-      why: text(
-        'A sentinel needs to create a file in the folder of its configuration. Otherwise it forgets every failover when it restarts.',
-      ),
-      nodes: idsOf(sentinels),
-      evidence: failed.map(({ node, line }) => evidenceLine(node, line)),
-      remedy: advise(
-        meaningOf(failed[0]?.line, DISK_MESSAGES)?.advice ??
-          text('Move the sentinel’s configuration to a writable folder.'),
-      ),
-    },
-  ];
-}
-
-function mountOf({ evidence }: NodeSnapshot, path: string) {
-  const mounts = evidence?.container?.mounts ?? [];
-  const folder = path.slice(0, path.lastIndexOf('/'));
-  return (
-    mounts.find((m) => m.destination === path) ??
-    mounts.find((m) => !m.writable && isBelow(folder, m.destination))
-  );
-}

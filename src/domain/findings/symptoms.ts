@@ -57,3 +57,34 @@ export function symptomsOfRefusal(nodes: readonly NodeSnapshot[], snapshot: Topo
 export const exitsOf = (nodes: readonly NodeSnapshot[]): Symptoms[] => [
   { rules: ['exited', 'restarting'], on: idsOf(nodes) },
 ];
+
+/** What follows when cluster nodes that respond cannot reach each other. */
+export const DISCONNECTED: readonly Symptoms[] = [
+  {
+    rules: [
+      'link-refused',
+      'link-unexplained',
+      'link-wrong-port',
+      'link-to-itself',
+      'link-ring',
+      'refuses-all',
+      'bare-master',
+      'views-differ',
+    ],
+  },
+];
+
+/** What follows when a setting keeps cluster nodes apart. */
+export const NOT_JOINED: Symptoms = {
+  rules: [
+    'strangers',
+    'cluster-never-created',
+    'cut-peers',
+    'unassigned-slots',
+    'owner-away',
+    'lost-majority',
+    'two-owners',
+    'leftovers',
+    'too-few-masters',
+  ],
+};

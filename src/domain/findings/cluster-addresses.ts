@@ -1,0 +1,176 @@
+import { isLoopback } from '../addresses';
+import { clusteredIn, wrongAnnouncement } from '../repair/cluster';
+import { staleLinks } from '../repair/meet';
+import { repairWith } from '../repair/repair';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
+import { text } from '../text';
+import { hostOf, peersById } from '../topology';
+import { type ClusterMember, distinctEntries, lineOf, membersIn, parties, saidOf } from './cluster-views';
+import { areApart, hasFixedAddress } from './containers';
+import { announcementMismatch } from './links/route';
+import { evidenceLine, idsOf, type Match, observation, oncePerSnapshot, type Rule, replicasIn } from './rule';
+import { DISCONNECTED, NOT_JOINED } from './symptoms';
+
+interface Drifted {
+  readonly node: NodeSnapshot;
+  readonly own: readonly string[];
+  /** The members that list it at another address, and their lines. */
+  readonly wrong: readonly { by: ClusterMember; peer: ClusterPeer }[];
+}
+
+/** Members that others list at an address their container does not have, or no longer has. */
+export const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly Drifted[] => {
+  const members = membersIn(snapshot);
+  const entries = distinctEntries(members);
+  return members.flatMap((member) => {
+    const { node, view, self } = member;
+    const { config, container } = node.evidence ?? {};
+    const own = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
+      (ip): ip is string => ip !== undefined && ip !== '',
+    );
+    if (
+      !config ||
+      !node.container ||
+      own.length === 0 ||
+      config.announceIp !== '' ||
+      config.announceClientIp !== ''
+    )
+      return [];
+    // What it says of itself is what its clients are told.
+    const isStale = members.length > 1 && self.ip !== '' && !isLoopback(self.ip) && !own.includes(self.ip);
+    if (!isStale && entries.get(view.myId)?.every(({ ip }) => own.includes(ip))) return [];
+    const wrong = saidOf(view.myId, members).filter(
+      ({ by, peer }) =>
+        (peer.ip !== '' || peer.flags.includes('noaddr')) &&
+        !own.includes(peer.ip) &&
+        !areApart(node, by.node) &&
+        !isInside(peer.ip, node, by),
+    );
+    // A node that has left the others' network needs its old address back, not a new one.
+    if (isStale && !members.some((other) => areApart(node, other.node)))
+      wrong.push({ by: member, peer: self });
+    return wrong.length > 0 ? [{ node, own: [...new Set(own)], wrong }] : [];
+  });
+});
+
+/** Whether the address is valid because both servers run in the same container. */
+const isInside = (ip: string, { container }: NodeSnapshot, by: ClusterMember): boolean =>
+  isLoopback(ip) && by.node.container?.id === container?.id;
+
+export const driftedAddress: Rule = {
+  id: 'drifted-address',
+  needs: ['cluster', 'container', 'config'],
+  summary: 'Nodes are listed at addresses that they no longer have',
+  severities: ['error', 'warning'],
+  repairs: ['fixAddress', 'reintroduceNodes'],
+  afterMs: 10_000,
+  find: (snapshot) => {
+    const drifted = driftedIn(snapshot);
+    const [first, ...more] = drifted;
+    if (!first) return staleMasterAddresses(snapshot);
+    const nodes = drifted.map((d) => d.node);
+    const isLoose = nodes.some((n) => n.evidence?.container && !hasFixedAddress(n));
+    return [
+      {
+        about: idsOf(nodes).join(' '),
+        severity: more.length > 0 ? 'error' : 'warning',
+        what:
+          more.length > 0
+            ? text('{0} nodes are listed at addresses they no longer have', drifted.length)
+            : text(
+                '{0} is listed at {1}, but its address is {2}',
+                first.node.name,
+                first.wrong[0]?.peer.ip || 'noaddr',
+                first.own.join(', '),
+              ),
+        why: text(
+          'Addresses changed when containers were restarted, so nodes and clients connect to the wrong place.',
+        ),
+        nodes: idsOf(nodes),
+        evidence: drifted
+          .flatMap(({ node, own, wrong: [w] }) => [
+            ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
+            observation(node, `address ${own.join(', ')}`),
+          ])
+          .slice(0, 12),
+        explains: [...DISCONNECTED, { rules: ['cut-peers', 'deaf-bus'] }],
+        remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
+      },
+    ];
+  },
+};
+
+/** Replicas that have missed a change of address that the cluster bus has followed. */
+function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
+  if (replicasIn(snapshot).every(({ facts }) => facts.link === 'up')) return [];
+  return staleLinks(clusteredIn(snapshot))
+    .filter(({ replica, master, host }) => peersById(replica.view).get(master.self.id)?.ip !== host)
+    .map(({ replica: { node }, master, host }) => ({
+      about: node.id,
+      what: text(
+        '{0} still looks for its master {1} at the old address {2}',
+        node.name,
+        master.node.name,
+        host,
+      ),
+      why: text('This replica is becoming outdated.'),
+      nodes: [node.id],
+      evidence: [
+        evidenceLine(node, `master_host:${host}`),
+        observation(master.node, `address ${master.place.ip}`),
+      ],
+      explains: DISCONNECTED,
+      remedy: repairWith({ kind: 'reintroduceNodes', nodes: [node.id] }),
+    }));
+}
+
+/** Nodes that announce an address at which they cannot be reached (cluster-announce-…). */
+export const misannounced: Rule = {
+  id: 'misannounced',
+  needs: ['cluster', 'container', 'config'],
+  summary: 'A node announces an address at which it does not respond',
+  severities: ['error'],
+  repairs: ['correctAnnouncement', 'setConfig'],
+  afterMs: 0,
+  find: (snapshot) =>
+    [...membersIn(snapshot), ...parties(snapshot).strangers].flatMap(({ node, self }) => {
+      const { config } = node.evidence ?? {};
+      const wrong = wrongAnnouncement({ node, self }, snapshot);
+      if (!wrong) return wrongRedirection(node, snapshot);
+      const address = `${wrong.ip}:${wrong.port}`;
+      return [
+        {
+          about: node.id,
+          what: text('{0} announces the address {1}, but does not respond there', node.name, address),
+          why: text('Clients are redirected to that address, and replicas connect to it: both fail.'),
+          nodes: [node.id],
+          evidence: [
+            ...Object.entries(config?.announced ?? {}).map(([name, value]) =>
+              evidenceLine(node, `${name} ${value}`),
+            ),
+            observation(node, `${address}: ${wrong.met}`),
+          ],
+          explains: [...DISCONNECTED, NOT_JOINED, { rules: ['deaf-bus'] }],
+          remedy: repairWith({ kind: 'correctAnnouncement', nodes: [node.id] }),
+        },
+      ];
+    }),
+};
+
+/** What trying the address cannot show: a server that asks for a password does not say which node it is. */
+function wrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): Match[] {
+  const from = snapshot.nodes.find((node) => node !== to && node.answer.kind === 'data');
+  const mismatch = from && announcementMismatch({ kind: 'redirection', from, to }, snapshot);
+  if (!mismatch) return [];
+  return [
+    {
+      about: to.id,
+      what: text('Redirected clients cannot reach {0}: {1}', to.name, mismatch.cause),
+      why: text('Clients are redirected to that address, and replicas connect to it: both fail.'),
+      nodes: [to.id],
+      evidence: mismatch.evidence,
+      remedy: mismatch.remedy,
+      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['deaf-bus'], on: [to.id] }],
+    },
+  ];
+}

@@ -1,0 +1,41 @@
+import type { TopologySnapshot } from '../../snapshot';
+import { loginMismatch, modeMismatch, protectionMismatch, tlsMismatch, trustMismatch } from './handshake';
+import type { Link, Mismatch } from './link';
+import {
+  announcementMismatch,
+  bindMismatch,
+  foreignAnnouncement,
+  namesMismatch,
+  networkMismatch,
+  portMismatch,
+  sourceMismatch,
+} from './route';
+
+/** What is certain comes first, then what is likely. */
+const CHECKS: readonly ((link: Link, snapshot: TopologySnapshot) => Mismatch | undefined)[] = [
+  networkMismatch,
+  modeMismatch,
+  sourceMismatch,
+  namesMismatch,
+  announcementMismatch,
+  // Before the port, which for the cluster bus depends on whether it uses TLS.
+  tlsMismatch,
+  portMismatch,
+  bindMismatch,
+  protectionMismatch,
+  loginMismatch,
+  trustMismatch,
+  foreignAnnouncement,
+];
+
+/**
+ * Why a link is down: compares what its target announces and how it listens with what the other end dials and logs in
+ * with. It goes by settings, which stay the same between attempts to connect. Undefined if they agree or are unknown.
+ */
+export function checkLink(link: Link, snapshot: TopologySnapshot): Mismatch | undefined {
+  for (const check of CHECKS) {
+    const mismatch = check(link, snapshot);
+    if (mismatch) return mismatch;
+  }
+  return undefined;
+}

@@ -1,0 +1,184 @@
+// Whether the target of a connection accepts it.
+import { entranceWords, loginFault, type ServerAccess, type ShownLogin } from '../../evidence';
+import { latestEntries } from '../../logs/log-causes';
+import { advise, repairWith } from '../../repair/repair';
+import type { NodeSnapshot } from '../../snapshot';
+import { text } from '../../text';
+import { observation } from '../rule';
+import { haveOwnLoopbacks, listenersOf, setting, settingLine, tlsDirectiveOf, usesTls } from './ends';
+import type { Link, Mismatch } from './link';
+
+export function modeMismatch({ kind, to }: Link): Mismatch | undefined {
+  if (kind !== 'bus' || setting(to, 'cluster-enabled') !== 'no') return undefined;
+  return {
+    aspect: 'mode',
+    cause: text('it is not in cluster mode (cluster-enabled no)'),
+    evidence: [settingLine(to, 'cluster-enabled')],
+    remedy: advise(text('Set “{0}” on {1}, and restart it.', 'cluster-enabled yes', to.name)),
+  };
+}
+
+export function tlsMismatch(link: Link): Mismatch | undefined {
+  const { kind, from, to, dialed } = link;
+  const isTls = usesTls(from, link);
+  const listeners = listenersOf(link);
+  const listener =
+    listeners.find(({ port }) => port === dialed?.port) ??
+    listeners.find((one) => one.isTls === isTls) ??
+    listeners[0];
+  if (isTls === undefined || !listener) return undefined;
+  if (listener.isTls === isTls) return isTls ? protocolMismatch(link) : undefined;
+  const directive = tlsDirectiveOf(link);
+  const evidence = [settingLine(from, directive), settingLine(to, kind === 'bus' ? directive : 'tls-port')];
+  if (kind === 'bus' || !isTls) {
+    const [plain, secure] = isTls ? [to, from] : [from, to];
+    return {
+      aspect: 'tls',
+      cause: text('{0} uses TLS, but {1} lacks “{2} yes”', secure.name, plain.name, directive),
+      evidence,
+      remedy: advise(text('Set “{0}” on {1}, and restart it.', `${directive} yes`, plain.name)),
+    };
+  }
+  return {
+    aspect: 'tls',
+    cause: text('the connection uses TLS (tls-replication yes), but {0} is not a tls-port', listener.port),
+    evidence,
+    remedy: advise(
+      listeners.length > 1
+        ? text('Use the tls-port of {0}, or set “tls-replication no”.', to.name)
+        : text(
+            'Give {0} a TLS port: set “tls-port {1}” and “port 0”, and restart it.',
+            to.name,
+            listener.port,
+          ),
+    ),
+  };
+}
+
+/** The servers' default. OpenSSL 3 refuses older versions, even if both ends allow them. */
+const PROTOCOLS = ['tlsv1.2', 'tlsv1.3'];
+
+function protocolMismatch({ from, to }: Link): Mismatch | undefined {
+  const allows = (node: NodeSnapshot, protocol: string): boolean =>
+    setting(node, 'tls-protocols')?.toLowerCase().includes(protocol) ?? true;
+  if (PROTOCOLS.some((protocol) => allows(from, protocol) && allows(to, protocol))) return undefined;
+  return {
+    aspect: 'tls',
+    cause: text('they have no current TLS version in common (tls-protocols)'),
+    evidence: [from, to].map((node) => settingLine(node, 'tls-protocols')),
+    remedy: advise(text('Remove tls-protocols, or allow TLSv1.2 and TLSv1.3 on every node.')),
+  };
+}
+
+const DISTRUST = /certificate verify failed|unknown ca|bad certificate|certificate expired/i;
+
+const showsDistrust = ({ answer, evidence }: NodeSnapshot): boolean =>
+  (answer.kind === 'unreachable' && answer.reason === 'trust') ||
+  latestEntries(evidence?.log ?? [], 5000).some(({ message }) => DISTRUST.test(message));
+
+/** Equal paths may hold different certificates, so only a failed handshake shows this. */
+export function trustMismatch(link: Link): Mismatch | undefined {
+  const ends = [link.from, link.to];
+  if (!usesTls(link.from, link) || !ends.some(showsDistrust)) return undefined;
+  return {
+    aspect: 'tls',
+    cause: text('a certificate is rejected in the TLS handshake'),
+    evidence: (['tls-ca-cert-file', 'tls-cert-file'] as const).flatMap((name) =>
+      ends.map((node) => settingLine(node, name)),
+    ),
+    remedy: advise(
+      text(
+        'Check that each node’s certificate is valid, and signed by a CA in the other’s tls-ca-cert-file.',
+      ),
+    ),
+  };
+}
+
+/** A server that does not let us in cannot list its users, but its file may show that `default` is off. */
+const accessOf = (node: NodeSnapshot): ServerAccess | undefined =>
+  node.evidence?.config?.access ??
+  node.evidence?.access ??
+  (setting(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
+
+export function isProtected(node: NodeSnapshot): boolean {
+  const { answer } = node;
+  if (
+    !('server' in answer) ||
+    setting(node, 'protected-mode') !== 'yes' ||
+    accessOf(node)?.unnamed !== 'open'
+  )
+    return false;
+  // Before 7.0, any bind setting turns protected mode off.
+  return Number.parseInt(answer.server.version, 10) >= 7 || !setting(node, 'bind');
+}
+
+export function protectionMismatch({ kind, from, to }: Link): Mismatch | undefined {
+  if (kind === 'bus' || !isProtected(to) || !haveOwnLoopbacks(from, to)) return undefined;
+  return {
+    aspect: 'protectedMode',
+    cause: text('it has “protected-mode yes” and no password'),
+    evidence: [settingLine(to, 'protected-mode')],
+    remedy: advise(text('Set a password on all nodes, or “protected-mode no”.')),
+  };
+}
+
+interface Credentials {
+  readonly login: ShownLogin | undefined;
+  /** The directives that set it. */
+  readonly user: string;
+  readonly password: string;
+}
+
+const masterNameOf = ({ answer }: NodeSnapshot): string =>
+  (answer.kind === 'sentinel' && answer.views[0]?.masterName) || '';
+
+/** Undefined if they are unknown, or the link needs none. */
+function credentialsOf({ kind, from }: Link): Credentials | undefined {
+  if (kind === 'bus' || kind === 'redirection') return undefined;
+  if (kind === 'replication') {
+    const config = from.evidence?.config;
+    return config && { login: config.masterLogin, user: 'masteruser', password: 'masterauth' };
+  }
+  const file = from.evidence?.file;
+  if (!file) return undefined;
+  if (kind === 'voting')
+    return { login: file.peerLogin, user: 'sentinel-user', password: 'sentinel-pass or requirepass' };
+  return {
+    login: file.logins.find(({ name }) => name === masterNameOf(from)),
+    user: 'auth-user',
+    password: 'auth-pass',
+  };
+}
+
+/** Needs no attempt, so it also judges the links that a failover would create. */
+export function loginMismatch(link: Link): Mismatch | undefined {
+  const { kind, from, to } = link;
+  const credentials = credentialsOf(link);
+  const access = credentials && accessOf(to);
+  if (!credentials || !access) return undefined;
+  const { login, user, password } = credentials;
+  const isOpen = access.unnamed === 'open';
+  // A sentinel ignores a rejected login, so it works anyway if the server lets everyone in. A replica gives up.
+  if (isOpen && kind !== 'replication') return undefined;
+  const aspect = isOpen && login && login.user === undefined ? 'unwantedPassword' : loginFault(access, login);
+  if (!aspect) return undefined;
+  const words = {
+    noPassword: `${password} is not set`,
+    unwantedPassword: `${password} is set`,
+    noName: `${password} is set, but ${user} is not`,
+    unknownName: `${user} is ${login?.user}`,
+    wrongPassword: `${password} is not the password of ${login?.user ?? 'default'} on ${to.name}`,
+  }[aspect];
+  const evidence = [observation(from, words), observation(to, entranceWords(access))];
+  const cause =
+    aspect === 'unwantedPassword'
+      ? text('it sends a password, but the master has none')
+      : text('it requires a login that they do not have');
+  if (kind === 'replication')
+    return { aspect, cause, evidence, remedy: repairWith({ kind: 'setMasterPassword', nodes: [from.id] }) };
+  const remedy =
+    kind === 'voting'
+      ? text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.')
+      : text('Set the same requirepass and masterauth on every node, or neither.');
+  return { aspect, cause, evidence, remedy: advise(remedy) };
+}

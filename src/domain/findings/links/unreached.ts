@@ -1,0 +1,69 @@
+import { repairWith } from '../../repair/repair';
+import type { NodeSnapshot, TopologySnapshot } from '../../snapshot';
+import { text } from '../../text';
+import { type EvidenceLine, groupBy, type Match, someNames } from '../rule';
+import { checkLink } from './check-link';
+import type { Link, Mismatch } from './link';
+
+export interface DownLink extends Link {
+  /** How `from` lists its target. */
+  readonly line: EvidenceLine;
+}
+
+/** The links to one node that are down. If the settings show why, only those that are down for that reason. */
+export interface Unreached {
+  readonly to: NodeSnapshot;
+  readonly links: readonly DownLink[];
+  readonly mismatch: Mismatch | undefined;
+}
+
+/** Whether a node's server is up. What keeps us out, such as its TLS settings, may be what keeps the others out. */
+export const isRunning = ({ answer, evidence }: NodeSnapshot): boolean =>
+  'server' in answer ||
+  (answer.kind === 'unreachable' &&
+    answer.reason !== 'cutOff' &&
+    evidence?.settings !== undefined &&
+    evidence.fatalLine === undefined);
+
+/** Groups links by their target. Those with a known cause come first, and of those the one that most nodes miss. */
+export function unreachedNodes(down: readonly DownLink[], snapshot: TopologySnapshot): Unreached[] {
+  const weight = ({ links, mismatch }: Unreached): number => (mismatch ? links.length : 0);
+  return groupBy(down, ({ to }) => to)
+    .flatMap((all): Unreached[] => {
+      const [{ to }] = all;
+      const mismatches = all.map((link) => checkLink(link, snapshot));
+      const mismatch = mismatches.find(Boolean);
+      const links = all.filter((_, i) => mismatches[i]?.aspect === mismatch?.aspect);
+      return mismatch || 'server' in to.answer ? [{ to, links, mismatch }] : [];
+    })
+    .sort((a, b) => weight(b) - weight(a));
+}
+
+/** The ids of the nodes that are unreached for the same kind of reason, or for no known one. */
+export const alsoUnreached = ({ aspect }: Mismatch, all: readonly Unreached[]): string[] =>
+  all.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
+
+export function describeUnreached({
+  to,
+  links,
+  mismatch,
+}: Unreached): Pick<Match, 'about' | 'what' | 'nodes' | 'evidence'> {
+  const what = text('{0} cannot reach {1}', someNames(links.map(({ from }) => from)), to.name);
+  return {
+    about: to.id,
+    what: mismatch ? text('{0}: {1}', what, mismatch.cause) : what,
+    nodes: [to.id],
+    evidence: [...(mismatch?.evidence ?? []), ...links.slice(0, 6).map(({ line }) => line)],
+  };
+}
+
+/** The remedy of a mismatch, for all the nodes that need the same setting. */
+export function sharedRemedy({ remedy }: Mismatch, all: readonly Unreached[]): Match['remedy'] {
+  if (remedy.kind !== 'action' || remedy.repair.kind !== 'setConfig') return remedy;
+  const wanted = JSON.stringify(remedy.repair.settings);
+  const nodes = all.flatMap(({ mismatch }) => {
+    const other = mismatch?.remedy.kind === 'action' ? mismatch.remedy.repair : undefined;
+    return other?.kind === 'setConfig' && JSON.stringify(other.settings) === wanted ? other.nodes : [];
+  });
+  return repairWith({ ...remedy.repair, nodes });
+}

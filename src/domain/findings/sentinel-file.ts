@@ -1,0 +1,80 @@
+import { isBelow } from '../evidence';
+import { DISK_MESSAGES, meaningOf } from '../logs/known-messages';
+import { configSaveErrorLine } from '../logs/log-causes';
+import { advise, repairWith } from '../repair/repair';
+import type { NodeSnapshot } from '../snapshot';
+import { text } from '../text';
+import { evidenceLine, idsOf, type Match, namesOf, observation, type Rule } from './rule';
+import { exitsOf } from './symptoms';
+
+/** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */
+export const unwritableFile: Rule = {
+  id: 'unwritable-file',
+  needs: ['container', 'file'],
+  uses: ['log'],
+  summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
+  severities: ['error'],
+  repairs: ['moveSentinelFile'],
+  afterMs: 0,
+  find: ({ nodes }) => {
+    const stuck = nodes.flatMap((node) => {
+      const path = node.evidence?.file?.path;
+      const mount = path === undefined ? undefined : mountOf(node, path);
+      return path !== undefined && mount ? [{ node, path, mount }] : [];
+    });
+    const [first] = stuck;
+    if (!first) return failedSaves(nodes);
+    const sentinels = stuck.map((s) => s.node);
+    return [
+      {
+        about: idsOf(sentinels).join(' '),
+        what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
+        why: text(
+          'A sentinel saves by replacing its configuration file, which fails if the file itself is mounted (“Device or resource busy”). After a restart it has forgotten the failover and the other sentinels.',
+        ),
+        nodes: idsOf(sentinels),
+        evidence: stuck.map(({ node, path, mount }) =>
+          observation(node, `${mount.type} ${mount.source} → ${path}`),
+        ),
+        remedy: repairWith({ kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path }),
+        explains: exitsOf(
+          sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable')),
+        ),
+      },
+    ];
+  },
+};
+
+/** Sentinels whose log says that they cannot save, although their mounts would allow it. */
+function failedSaves(nodes: readonly NodeSnapshot[]): Match[] {
+  const failed = nodes.flatMap((node) => {
+    const line = node.answer.kind === 'sentinel' ? configSaveErrorLine(node.evidence?.log ?? []) : undefined;
+    return line === undefined ? [] : { node, line };
+  });
+  if (failed.length === 0) return [];
+  const sentinels = failed.map(({ node }) => node);
+  return [
+    {
+      about: idsOf(sentinels).join(' '),
+      what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
+      why: text(
+        'A sentinel needs to create a file in the folder of its configuration. Otherwise it forgets every failover when it restarts.',
+      ),
+      nodes: idsOf(sentinels),
+      evidence: failed.map(({ node, line }) => evidenceLine(node, line)),
+      remedy: advise(
+        meaningOf(failed[0]?.line, DISK_MESSAGES)?.advice ??
+          text('Move the sentinel’s configuration to a writable folder.'),
+      ),
+    },
+  ];
+}
+
+function mountOf({ evidence }: NodeSnapshot, path: string) {
+  const mounts = evidence?.container?.mounts ?? [];
+  const folder = path.slice(0, path.lastIndexOf('/'));
+  return (
+    mounts.find((m) => m.destination === path) ??
+    mounts.find((m) => !m.writable && isBelow(folder, m.destination))
+  );
+}

@@ -9,7 +9,7 @@ const MOST_EVIDENCE = 3;
 
 /** Each finding with its evidence and what to do about it. Symptoms take one line below their cause. */
 export function findingLines(findings: readonly Finding[], { name, nodes }: TopologySnapshot): string[] {
-  return findings.flatMap(({ id, severity, what, evidence, remedy, causedBy }) => {
+  return findings.flatMap(({ id, severity, what, evidence, remedy, causedBy, commands = [] }) => {
     if (findings.some((other) => other.id === causedBy)) return [`  ↳ ${say(what)}`];
     return [
       '',
@@ -18,6 +18,7 @@ export function findingLines(findings: readonly Finding[], { name, nodes }: Topo
       remedy.kind === 'advice'
         ? `  ${say(remedy.text)}`
         : `  ${say(repairText(remedy.repair, nodes)).replace(/\.$/, '')}: redis-topology-lab repair ${shellWord(name)} ${shellWord(id)}`,
+      ...commands.map((line) => `    ${line}`),
     ];
   });
 }

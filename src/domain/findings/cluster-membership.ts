@@ -86,7 +86,7 @@ export const leftovers: Rule = {
   id: 'leftovers',
   needs: ['cluster', 'container'],
   summary: 'A node that no longer exists is still listed',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: ['forgetNodes'],
   afterMs: 20_000,
   find: (snapshot) => {

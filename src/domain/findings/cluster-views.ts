@@ -106,7 +106,7 @@ export function distinctEntries(members: readonly ClusterMember[]): Entries {
 
 /** The relevant parts of a line of CLUSTER NODES. */
 export const lineOf = ({ id, ip, port, busPort, flags, configEpoch, linkConnected }: ClusterPeer): string =>
-  `${id.slice(0, 8)}… ${ip}:${port}@${busPort} ${flags.join(',')} … ${configEpoch} ${linkConnected ? 'connected' : 'disconnected'}`;
+  `${id.slice(0, 8)}… ${ip}:${port}@${busPort}… ${flags.join(',')} … ${configEpoch} ${linkConnected ? 'connected' : 'disconnected'}`;
 
 /** A master with slots, as `by` lists it: the master itself or, if that was not asked, a peer. */
 export interface ListedMaster {

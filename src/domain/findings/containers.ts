@@ -13,6 +13,7 @@ import {
   observation,
   type Rule,
   reconnect,
+  saidOnce,
   someNames,
 } from './rule';
 import { exitsOf, symptomsOfAbsence } from './symptoms';
@@ -50,7 +51,7 @@ export const endingCertificate: Rule = {
   id: 'ending-certificate',
   needs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
-  severities: ['error', 'warning'],
+  severities: ['error', 'info'],
   repairs: ['renewCertificates'],
   afterMs: 0,
   find: ({ nodes }) => {
@@ -62,7 +63,7 @@ export const endingCertificate: Rule = {
     return [
       {
         about: 'certificates',
-        severity: ended.length > 0 ? 'error' : 'warning',
+        severity: ended.length > 0 ? 'error' : 'info',
         what:
           ended.length > 0
             ? text('The certificates of these nodes have expired: {0}', names)
@@ -220,29 +221,36 @@ export const noVolume: Rule = {
   id: 'no-volume',
   needs: ['container', 'config'],
   summary: 'A node stores its data in its container, not on a volume',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: ['recreateWithVolume'],
   afterMs: 0,
-  find: ({ nodes }) =>
-    nodes.flatMap((node) => {
+  find: (snapshot) => {
+    const exposed = snapshot.nodes.flatMap((node) => {
       const { config, container } = node.evidence ?? {};
       if (!config?.persistent || !container) return [];
-      const { dir } = config;
-      if (container.mounts.some((m) => isBelow(dir, m.destination))) return [];
-      return [
-        {
-          about: node.id,
-          what: text('{0} stores its data in {1}, which is not on a volume', node.name, dir),
-          why: text('When the container is removed or recreated, its data is lost.'),
-          nodes: [node.id],
-          evidence: [
+      const mounts = container.mounts.map(({ destination }) => destination);
+      return mounts.some((mount) => isBelow(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
+    });
+    return saidOnce(exposed, (all) => {
+      const nodes = all.map(({ node }) => node);
+      return {
+        about: idsOf(nodes).join(' '),
+        what:
+          all.length === 1
+            ? text('{0} stores its data in {1}, which is not on a volume', namesOf(nodes), all[0].dir)
+            : text('The data of {0} is not on a volume', someNames(nodes)),
+        why: text('When the container is removed or recreated, its data is lost.'),
+        nodes: idsOf(nodes),
+        evidence: all
+          .slice(0, 3)
+          .flatMap(({ node, dir, mounts }) => [
             evidenceLine(node, `dir ${dir}`),
-            observation(node, `mounts: ${container.mounts.map((m) => m.destination).join(', ') || '-'}`),
-          ],
-          remedy: repairWith({ kind: 'recreateWithVolume', nodes: [node.id] }),
-        },
-      ];
-    }),
+            observation(node, `mounts: ${mounts.join(', ') || '-'}`),
+          ]),
+        remedy: repairWith({ kind: 'recreateWithVolume', nodes: idsOf(nodes) }),
+      };
+    });
+  },
 };
 
 /**

@@ -12,8 +12,8 @@ interface SharedSetting {
   readonly read: (node: NodeSnapshot) => string | number | undefined;
   /** Shards may differ from each other on purpose, for example in size. */
   readonly among: 'shard' | 'all';
-  /** Whether a difference is often intended. */
-  readonly isMinor?: true;
+  /** Whether a difference can make a failover fail, or lock clients out afterwards. */
+  readonly isVital?: true;
   readonly why: Text;
 }
 
@@ -48,30 +48,32 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
     read: ({ answer }) => (answer.kind === 'data' ? answer.server.maxMemory : undefined),
   },
   inShard('maxmemory-policy', ({ evidence }) => evidence?.settings?.maxmemory !== '0'),
-  inShard('databases'),
-  inShard('tls-replication'),
-  { ...inShard('appendonly'), isMinor: true },
-  { ...inShard('min-replicas-to-write'), isMinor: true },
-  { ...inShard('notify-keyspace-events'), isMinor: true },
+  { ...inShard('databases'), isVital: true },
+  { ...inShard('tls-replication'), isVital: true },
+  inShard('appendonly'),
+  inShard('min-replicas-to-write'),
+  inShard('notify-keyspace-events'),
   {
     name: 'loadmodule',
+    isVital: true,
     read: ({ evidence }) => evidence?.loadedModules?.join(' '),
     among: 'all',
     why: text('A node without a module can neither run its commands nor load its data.'),
   },
   {
     name: 'ACL USERS',
+    isVital: true,
     read: ({ evidence }) => evidence?.config?.access.users?.join(' '),
     among: 'all',
     why: text('Users are not replicated: after a failover, clients may be unable to log in.'),
   },
   inCluster('cluster-node-timeout'),
   inCluster('cluster-require-full-coverage'),
-  inCluster('cluster-databases'),
-  inCluster('tls-cluster'),
+  { ...inCluster('cluster-databases'), isVital: true },
+  { ...inCluster('tls-cluster'), isVital: true },
   onSentinels('down-after-milliseconds', (node) => viewOf(node)?.downAfterMs),
   onSentinels('quorum', (node) => viewOf(node)?.quorum),
-  { ...onSentinels('failover-timeout', (node) => monitoredIn(node)?.[0]?.failoverTimeoutMs), isMinor: true },
+  onSentinels('failover-timeout', (node) => monitoredIn(node)?.[0]?.failoverTimeoutMs),
 ];
 
 export const settingsDiffer: Rule = {
@@ -85,7 +87,7 @@ export const settingsDiffer: Rule = {
 };
 
 function difference(
-  { name, read, among, isMinor, why }: SharedSetting,
+  { name, read, among, isVital, why }: SharedSetting,
   snapshot: TopologySnapshot,
 ): Match | undefined {
   const groups = among === 'all' ? [snapshot.nodes] : shardsIn(snapshot).map(({ nodes }) => nodes);
@@ -102,7 +104,7 @@ function difference(
   return {
     about: name.toLowerCase().replace(' ', '-'),
     // Nothing fails over by itself in plain replication, where replicas often have a purpose of their own.
-    severity: isMinor || snapshot.shape === 'replication' ? 'info' : 'warning',
+    severity: isVital && snapshot.shape !== 'replication' ? 'warning' : 'info',
     what: text('{0} is different on {1}', name, someNames(outliers)),
     why,
     nodes: idsOf(outliers),

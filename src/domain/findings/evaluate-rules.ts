@@ -3,6 +3,7 @@ import { repairRefusal } from '../repair/plan-repair';
 import { advise, type Remedy } from '../repair/repair';
 import type { TopologySnapshot } from '../snapshot';
 import { joinTexts } from '../text';
+import { containerOf } from '../topology';
 import { arrangeByCause } from './causes';
 import { driftedAddress, misannounced } from './cluster-addresses';
 import { cutPeers, deafBus } from './cluster-bus';
@@ -39,6 +40,7 @@ import {
 } from './failover-readiness';
 import { runnableRules } from './inputs';
 import { machineAway, machineStopped, vitalMachine } from './machines';
+import { demotedMaster, noMaster, twoMasters } from './masters';
 import { MISSING_PARTS } from './missing-parts';
 import { NEVER_CONNECTED } from './never-connected';
 import { openSlotsRule } from './open-slots';
@@ -54,15 +56,12 @@ import { cannotSave, memoryFull, writesDenied, writesPaused } from './refused-wr
 import { replicaBehind, syncLoop } from './replica-sync';
 import {
   chainedReplica,
-  demotedMaster,
   differingImages,
   forgetfulMaster,
   mixedVersions,
-  noMaster,
   outdatedAtStart,
   smallBacklog,
   tooFewGoodReplicas,
-  twoMasters,
   unlimitedMemory,
   writableReplica,
 } from './replication';
@@ -79,6 +78,7 @@ import {
   syncFails,
 } from './replication-links';
 import type { Finding, Rule } from './rule';
+import { evidenceLine, type Match } from './rule';
 import { searchCutOff } from './search';
 import { unwritableFile } from './sentinel-file';
 import { monitorsReplica, sentinelCannotReach, unreachableReplica, unresolvedName } from './sentinel-reach';
@@ -254,13 +254,32 @@ export function evaluateRules(
       seen.set(id, first);
       if (now - first >= rule.afterMs) due.add(id);
       const { severity = rule.severities[0] } = found;
-      findings.push({ ...found, severity, id, rule: rule.id, since: first });
+      findings.push({
+        ...found,
+        evidence: withStoppedNodes(found, snapshot),
+        severity,
+        id,
+        rule: rule.id,
+        since: first,
+      });
     }
   }
   return {
     findings: arrangeByCause(findings, due).map((f) => ({ ...f, remedy: possibleNow(f.remedy, snapshot) })),
     since: seen,
   };
+}
+
+/** If starting nodes would help, that they are stopped is evidence too. */
+function withStoppedNodes({ evidence, remedy }: Match, { nodes }: TopologySnapshot): Match['evidence'] {
+  const ids = remedy.kind === 'action' && remedy.repair.kind === 'startNodes' ? remedy.repair.nodes : [];
+  const unmentioned = nodes.filter(
+    ({ id, name }) => ids.includes(id) && !evidence.some(({ node }) => node === name),
+  );
+  return [
+    ...evidence,
+    ...unmentioned.slice(0, 3).map((node) => evidenceLine(node, containerOf(node).status)),
+  ];
 }
 
 /** Replaces a repair that would currently be refused with the refusal's own advice. */

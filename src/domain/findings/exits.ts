@@ -31,9 +31,12 @@ function meaningOfExit({ evidence }: NodeSnapshot): Meaning | undefined {
 
 /** The fatal line, or else the end of the log. */
 function logEvidence(node: NodeSnapshot): EvidenceLine[] {
-  const { fatalLine, log = [] } = node.evidence ?? {};
+  const { fatalLine, settings, log = [] } = node.evidence ?? {};
   const lines = fatalLine === undefined ? log.slice(-2).map(({ message }) => message) : [fatalLine];
-  return lines.map((line) => evidenceLine(node, line));
+  const set = (meaningOfExit(node)?.settings ?? []).flatMap((name) =>
+    settings?.[name] ? `${name} ${settings[name]}` : [],
+  );
+  return [...lines, ...(set.length > 0 ? [set.join(' … ')] : [])].map((line) => evidenceLine(node, line));
 }
 
 const READ_THE_LOG = text('Check its log: the last lines before each exit show the reason.');

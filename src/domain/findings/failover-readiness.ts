@@ -109,6 +109,7 @@ export const blockedCommands: Rule = {
   find: (snapshot) => {
     const blocked = [...blockedForSentinels(snapshot), ...blockedForReplicas(snapshot)];
     return [
+      ...needlesslyRenamed(snapshot),
       ...blockedMatch(
         'renamed',
         blocked.filter(({ user }) => user === undefined),
@@ -120,6 +121,39 @@ export const blockedCommands: Rule = {
     ];
   },
 };
+
+/** A server that knows a command by its own name knows it by no other. */
+function needlesslyRenamed(snapshot: TopologySnapshot): Match[] {
+  const wrong = opinionsIn(snapshot).flatMap(({ node }) =>
+    SENTINEL_COMMANDS.flatMap((command) => {
+      const [name = ''] = command.split('|');
+      const server =
+        node.evidence?.file?.renamed?.includes(name) &&
+        node.evidence.file.monitors.length === 1 &&
+        snapshot.nodes.find(
+          ({ evidence }) => evidence?.deniedCommands && evidence.missingCommands?.includes(command) === false,
+        );
+      return server ? { node, server, name: name.toUpperCase() } : [];
+    }),
+  );
+  const [first] = wrong;
+  if (!first) return [];
+  const nodes = [...new Set(wrong.map(({ node }) => node))];
+  return [
+    {
+      about: 'sentinels',
+      what: text('{0} is renamed for {1}, but not on {2}', first.name, someNames(nodes), first.server.name),
+      why: text(
+        'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: wrong
+        .slice(0, 6)
+        .map(({ node, name }) => observation(node, `has sentinel rename-command for ${name}`)),
+      remedy: advise(text('Rename the same commands on all servers and sentinels, or on none.')),
+    },
+  ];
+}
 
 function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]): Match[] {
   if (blocked.length === 0) return [];
@@ -156,7 +190,7 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
         const own = listed(blocked.filter((b) => b.node === node).map(({ command }) => command));
         return observation(
           node,
-          about === 'renamed' ? `does not know ${own}` : `${users} may not run ${own}`,
+          about === 'renamed' ? `does not know ${own}` : `user ${users} may not run ${own}`,
         );
       }),
       remedy: advise(
@@ -166,10 +200,14 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
             )
           : text('Give {0} these permissions on every node: {1}', users, rules.join(' ')),
       ),
-      explains:
-        usesChannel || commands.includes('ping') || commands.includes('info')
+      explains: [
+        ...(usesChannel || commands.includes('ping') || commands.includes('info')
           ? [SENTINELS_WITHOUT_MASTER]
-          : [],
+          : []),
+        ...(REPLICA_COMMANDS.some((command) => commands.includes(command))
+          ? [{ rules: ['link-unexplained', 'unreachable-replica', 'replica-behind'] as const }]
+          : []),
+      ],
     },
   ];
 }

@@ -1,13 +1,9 @@
-import { replicaOfCommand } from '../failover/failover-plan';
 import { formatBytes } from '../format';
 import { offsetRate } from '../history/replication-history';
-import { isBeingChecked, isBeingDemoted } from '../node-health';
-import { turnsUsAway } from '../refusals';
 import { advise, type Remedy, repairWith } from '../repair/repair';
-import { masterPlace } from '../repair/repair-plan';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
-import { isMasterElsewhere, masterOf, observedRole, rightfulMaster } from '../topology';
+import { masterOf, observedRole } from '../topology';
 import { LINK_INPUTS } from './links/link';
 import { brokenLinks, onlyMaster } from './replication-links';
 import {
@@ -19,8 +15,8 @@ import {
   observation,
   type Rule,
   replicasIn,
-  sentinelsIn,
-  wakeNodes,
+  saidOnce,
+  someNames,
 } from './rule';
 
 export const chainedReplica: Rule = {
@@ -28,29 +24,37 @@ export const chainedReplica: Rule = {
   needs: [],
   uses: LINK_INPUTS,
   summary: 'A replica replicates another replica',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: ['repoint'],
   afterMs: 10_000,
   find: (snapshot) => {
     const broken = new Set(brokenLinks(snapshot).map((b) => b.node));
     const only = onlyMaster(snapshot);
-    return replicasIn(snapshot).flatMap(({ node, facts }) => {
+    const chained = replicasIn(snapshot).flatMap(({ node, facts }) => {
       const above = masterOf(node, snapshot);
-      if (!above || observedRole(above) !== 'replica' || broken.has(node)) return [];
-      return [
-        {
-          about: node.id,
-          what: text('{0} replicates {1}, which is itself a replica', node.name, above.name),
-          why: text(
-            'It lags further behind, stops receiving updates when the replica in between fails, and is unknown to the sentinels.',
-          ),
-          nodes: [node.id],
-          evidence: [evidenceLine(node, linkFields(facts)), evidenceLine(above, 'role:slave')],
-          remedy: only
-            ? repairWith({ kind: 'repoint', replicas: [node.id], master: only.id })
-            : advise(text('First decide which node should be the master.')),
-        },
-      ];
+      return above && observedRole(above) === 'replica' && !broken.has(node) ? { node, facts, above } : [];
+    });
+    return saidOnce(chained, (all) => {
+      const nodes = all.map(({ node }) => node);
+      const repair = only && ({ kind: 'repoint', replicas: idsOf(nodes), master: only.id } as const);
+      return {
+        about: idsOf(nodes).join(' '),
+        what:
+          all.length === 1
+            ? text('{0} replicates {1}, which is itself a replica', namesOf(nodes), all[0].above.name)
+            : text('{0} replicate other replicas', someNames(nodes)),
+        why: text(
+          'It lags further behind, stops receiving updates when the replica in between fails, and is unknown to the sentinels.',
+        ),
+        nodes: idsOf(nodes),
+        evidence: all
+          .slice(0, 3)
+          .flatMap(({ node, facts, above }) => [
+            evidenceLine(node, linkFields(facts)),
+            evidenceLine(above, 'role:slave'),
+          ]),
+        remedy: repair ? repairWith(repair) : advise(text('First decide which node should be the master.')),
+      };
     });
   },
 };
@@ -60,7 +64,7 @@ export const differingImages: Rule = {
   id: 'differing-images',
   needs: ['container'],
   summary: 'The same image name stands for different images',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: [],
   afterMs: 0,
   find: ({ nodes }) => {
@@ -160,7 +164,7 @@ export const mixedVersions: Rule = {
   id: 'mixed-versions',
   needs: [],
   summary: 'Nodes run different versions',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: [],
   afterMs: 0,
   find: ({ nodes }) => {
@@ -185,84 +189,6 @@ export const mixedVersions: Rule = {
 type Server = Extract<NodeSnapshot['answer'], { kind: 'data' }>['server'];
 
 const versionOf = ({ product, version }: Server): string => `${product} ${version}`;
-
-export const demotedMaster: Rule = {
-  id: 'demoted-master',
-  needs: ['container'],
-  uses: LINK_INPUTS,
-  summary: 'A master was made a replica of an unknown server while it was running',
-  severities: ['error'],
-  repairs: ['takeOver'],
-  afterMs: 5000,
-  find: (snapshot) => {
-    if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
-    return brokenLinks(snapshot).flatMap(({ node, master, address, facts }) => {
-      const isUnknown = !master?.container;
-      // A replica that was set up by command has no master in its configuration either, but it was once connected.
-      if (!isUnknown || !node.evidence?.startsAsMaster || facts.linkDownSeconds !== -1) return [];
-      return {
-        about: node.id,
-        what: text(
-          '{0} is configured as a master, but a client made it a replica of {1}',
-          node.name,
-          address,
-        ),
-        why: text(
-          'Writes fail with READONLY. If you did not send REPLICAOF, strangers can reach its port: close it, and set a password.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, linkFields(facts)),
-          observation(node, 'no replicaof in its command or file'),
-        ],
-        remedy: repairWith({ kind: 'takeOver', replicas: [node.id] }),
-        explains: [{ rules: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'] }],
-      };
-    });
-  },
-};
-
-/** No node answers as master, and sentinels, if any, have not promoted one either. */
-export const noMaster: Rule = {
-  id: 'no-master',
-  needs: [],
-  uses: LINK_INPUTS,
-  summary: 'No master is responding',
-  severities: ['error'],
-  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
-  // A failover by sentinels takes down-after-milliseconds plus a few seconds. The health line reports it from the
-  // start.
-  afterMs: 15_000,
-  find: (snapshot) => {
-    const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel');
-    const replicas = replicasIn(snapshot);
-    if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
-    if (data.some((n) => observedRole(n) === 'master' || isMasterElsewhere(n, snapshot))) return [];
-    // A master that turns us away may well be serving others.
-    if (replicas.some(({ node }) => turnsUsAway(masterOf(node, snapshot)))) return [];
-    // Replicas in a ring have no master either, but that has its own finding.
-    if (brokenLinks(snapshot).some(({ cause }) => cause === 'ring' || cause === 'itself')) return [];
-    return [
-      {
-        about: 'master',
-        what: text('No master is responding'),
-        why: text('Writes are not possible.'),
-        nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
-        evidence: replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
-        remedy: remedyFor(snapshot, data),
-        explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
-      },
-    ];
-  },
-};
-
-function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Remedy {
-  const woken = wakeNodes(data);
-  if (woken) return woken;
-  return snapshot.shape === 'replication'
-    ? repairWith({ kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) })
-    : advise(text('Check why the sentinels do not promote a replica.'));
-}
 
 /** Seconds a link should be able to be down without causing a full sync. */
 const SHOULD_LAST = 10;
@@ -382,74 +308,6 @@ export const tooFewGoodReplicas: Rule = {
     }),
 };
 
-/** The master that all the others left with REPLICAOF NO ONE: they still remember its replication id. */
-function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const masters = mastersIn(snapshot);
-  return masters.find((one) =>
-    masters.every((other) => other === one || other.facts.former?.id === one.facts.replicationId),
-  )?.node;
-}
-
-export const twoMasters: Rule = {
-  id: 'two-masters',
-  needs: [],
-  uses: ['container', 'config'],
-  summary: 'Several nodes claim to be master',
-  severities: ['error'],
-  repairs: ['repoint'],
-  // Sentinels need about ten seconds to turn a returning old master into a replica.
-  afterMs: 20_000,
-  find: (snapshot) => {
-    const masters = mastersIn(snapshot);
-    if (snapshot.shape === 'cluster' || masters.length < 2) return [];
-    const nodes = masters.map((m) => m.node);
-    const chosen = rightfulMaster(snapshot) ?? abandonedMaster(snapshot);
-    const others = nodes.filter((node) => node !== chosen);
-    // The health reports an old master that has just restarted, until the sentinels have had their time.
-    const hasJustReturned = (node: NodeSnapshot): boolean =>
-      isBeingDemoted(node, snapshot) && 'server' in node.answer && node.answer.server.uptimeSeconds < 20;
-    if (others.every(hasJustReturned)) return [];
-    const isClear = masters.every(({ node, facts }) => node === chosen || facts.replicas.length === 0);
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
-        why:
-          chosen && isClear
-            ? text(
-                'Each accepts writes that the others do not have. “{0}” on {1} restores replication, and discards any writes that {2} lacks.',
-                replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
-                namesOf(others),
-                chosen.name,
-              )
-            : text(
-                'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
-              ),
-        nodes: idsOf(nodes),
-        evidence: [
-          ...masters.map(({ node, facts }) =>
-            evidenceLine(
-              node,
-              `role:master, connected_slaves:${facts.replicas.length}, master_repl_offset:${facts.offset}`,
-            ),
-          ),
-          ...sentinelsIn(snapshot).flatMap(({ node, view }) =>
-            view ? [evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`)] : [],
-          ),
-        ],
-        remedy:
-          chosen && isClear
-            ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
-            : advise(
-                text(
-                  'Compare their data, decide which one should be master, and make the others its replicas.',
-                ),
-              ),
-      },
-    ];
-  },
-};
-
 /** Nodes without a memory limit matter from this share of the machine's memory on. */
 const LARGE = 0.1;
 
@@ -500,14 +358,18 @@ export const writableReplica: Rule = {
   repairs: ['makeReadOnly'],
   afterMs: 0,
   find: (snapshot) =>
-    replicasIn(snapshot)
-      .filter(({ facts }) => !facts.readOnly)
-      .map(({ node }) => ({
-        about: node.id,
-        what: text('{0} is a replica but accepts writes', node.name),
+    saidOnce(
+      replicasIn(snapshot).flatMap(({ node, facts }) => (facts.readOnly ? [] : node)),
+      (nodes) => ({
+        about: idsOf(nodes).join(' '),
+        what:
+          nodes.length === 1
+            ? text('{0} is a replica but accepts writes', namesOf(nodes))
+            : text('{0} are replicas but accept writes', someNames(nodes)),
         why: text('Data written to it exists on no other node and is lost at the next full synchronization.'),
-        nodes: [node.id],
-        evidence: [evidenceLine(node, 'slave_read_only:0')],
-        remedy: repairWith({ kind: 'makeReadOnly', nodes: [node.id] }),
-      })),
+        nodes: idsOf(nodes),
+        evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, 'slave_read_only:0')),
+        remedy: repairWith({ kind: 'makeReadOnly', nodes: idsOf(nodes) }),
+      }),
+    ),
 };

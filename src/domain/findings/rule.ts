@@ -13,6 +13,7 @@ import { type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
 import type { RuleId } from './rule-id';
 
+/** `info` is advice: it harms nothing today and would not stop a failover, so it does not affect the health. */
 export type FindingSeverity = 'error' | 'warning' | 'info';
 
 /** What a server or its engine said or, in parentheses, what we observed. Never translated. */
@@ -46,6 +47,8 @@ export interface Match {
   readonly explains?: readonly Symptoms[];
   /** A repair that is made only if it is asked for by name: another finding explains this one, or the user chose it. */
   readonly withheld?: Repair;
+  /** If it is said once for several nodes: the match of each, whose id can be named in a repair too. */
+  readonly parts?: readonly Match[];
 }
 
 export interface Finding extends Match {
@@ -179,6 +182,21 @@ export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T
   return [...groups.values()];
 }
 
+/** One match for all the items, if there are any. */
+export function saidOnce<T>(items: readonly T[], matchOf: (items: readonly [T, ...T[]]) => Match): Match[] {
+  const [first, ...more] = items;
+  if (first === undefined) return [];
+  return [
+    { ...matchOf([first, ...more]), ...(more.length > 0 && { parts: items.map((item) => matchOf([item])) }) },
+  ];
+}
+
+const withParts = <F extends Finding>(found: readonly F[]): F[] =>
+  found.flatMap((f) => [
+    f,
+    ...(f.parts ?? []).map((part) => ({ ...f, withheld: undefined, ...part, id: `${f.rule}/${part.about}` })),
+  ]);
+
 interface MasterNode {
   readonly node: NodeSnapshot;
   readonly facts: MasterFacts;
@@ -228,7 +246,7 @@ export const repairableFindings = (found: readonly Finding[]): RepairableFinding
 
 /** The finding that a caller named by its id, if it can be repaired. Naming a symptom overrides the advice to leave it. */
 export function findingToRepair(found: readonly Finding[], id: string): RepairableFinding | undefined {
-  const named = found.filter((f) => f.id === id);
+  const named = withParts(found).filter((f) => f.id === id);
   return repairableFindings(named.map((f) => (f.withheld ? { ...f, remedy: repairWith(f.withheld) } : f)))[0];
 }
 
@@ -244,7 +262,7 @@ export const symptomsOf = ({ id }: Finding, found: readonly Finding[]): Finding[
  * nodes it concerns do (say, a third sentinel turns out to have the same problem), so any overlap counts.
  */
 export function currentFinding<F extends Finding>(found: readonly F[], id: string): F | undefined {
-  const exact = found.find((f) => f.id === id);
+  const exact = withParts(found).find((f) => f.id === id);
   if (exact) return exact;
   const [rule = ''] = id.split('/', 1);
   const about = new Set(id.slice(rule.length + 1).split(' '));

@@ -13,7 +13,7 @@ export const unwritableFile: Rule = {
   needs: ['container', 'file'],
   uses: ['log'],
   summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
-  severities: ['error'],
+  severities: ['error', 'info'],
   repairs: ['moveSentinelFile'],
   afterMs: 0,
   find: ({ nodes }) => {
@@ -28,13 +28,15 @@ export const unwritableFile: Rule = {
     return [
       {
         about: idsOf(sentinels).join(' '),
+        // Sentinels that run fail over all the same. If one has exited for this reason, it becomes an error.
+        severity: 'info',
         what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
         why: text(
           'A sentinel saves by replacing its configuration file, which fails if the file itself is mounted (“Device or resource busy”). After a restart it has forgotten the failover and the other sentinels.',
         ),
         nodes: idsOf(sentinels),
         evidence: stuck.map(({ node, path, mount }) =>
-          observation(node, `${mount.type} ${mount.source} → ${path}`),
+          observation(node, `${mount.type} ${mount.source} → ${path}${mount.writable ? '' : ', read-only'}`),
         ),
         remedy: repairWith({ kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path }),
         explains: exitsOf(
@@ -56,6 +58,7 @@ function failedSaves(nodes: readonly NodeSnapshot[]): Match[] {
   return [
     {
       about: idsOf(sentinels).join(' '),
+      severity: 'info',
       what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
       why: text(
         'A sentinel needs to create a file in the folder of its configuration. Otherwise it forgets every failover when it restarts.',

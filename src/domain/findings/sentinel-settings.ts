@@ -4,7 +4,7 @@ import { advise, type Repair, repairWith } from '../repair/repair';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import type { SentinelSpec } from '../spec';
 import { type Text, text } from '../text';
-import { hasChosenNodes, masterOf, observedRole } from '../topology';
+import { masterOf, observedRole } from '../topology';
 import { loginMismatch } from './links/handshake';
 import type { Mismatch } from './links/link';
 import type { EvidenceLine } from './rule';
@@ -225,7 +225,14 @@ export const oddTimes: Rule = {
               remedy: advise(text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')),
               withheld: repair,
             }
-          : { remedy: repairWith(repair) }),
+          : {
+              severity: odd.some(
+                ({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most,
+              )
+                ? 'warning'
+                : 'info',
+              remedy: repairWith(repair),
+            }),
         explains: [{ rules: ['settings-differ'], on: odd.map((o) => o.node.id) }],
       },
     ];
@@ -339,7 +346,7 @@ export const tooFewSentinels: Rule = {
   id: 'too-few-sentinels',
   needs: [],
   summary: 'There are fewer than three sentinels',
-  severities: ['warning', 'info'],
+  severities: ['info'],
   repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
@@ -350,7 +357,6 @@ export const tooFewSentinels: Rule = {
     return [
       {
         about: 'sentinels',
-        ...(hasChosenNodes(snapshot) && { severity: 'info' }),
         what:
           most === 1
             ? text('There is only one sentinel; at least 3 are needed')

@@ -8,6 +8,7 @@ import { type Text, text } from '../text';
 import { hostOf, isAt, nodeAt, observedRole } from '../topology';
 import {
   evidenceLine,
+  groupBy,
   linkFields,
   type Match,
   mastersIn,
@@ -111,8 +112,14 @@ export const mastersDiffer: Rule = {
   find: (snapshot) => {
     // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
     const opinions = opinionsIn(snapshot).filter(({ view }) => view.failoverState !== 'reconf_slaves');
-    const groups = new Map<string, MonitoringSentinel[]>();
-    for (const o of opinions) groups.set(addressIn(o.view), [...(groups.get(addressIn(o.view)) ?? []), o]);
+    // One sentinel may know a master by its name, and another by its address.
+    const alike = groupBy(
+      opinions,
+      ({ view }) => nodeAt(snapshot, view.masterIp, view.masterPort) ?? addressIn(view),
+    );
+    const groups = new Map<string, MonitoringSentinel[]>(
+      alike.map((same) => [addressIn(same[0].view), same]),
+    );
     if (groups.size < 2) return [];
     const wrong = astray(snapshot, groups);
     const nodes = wrong.map((o) => o.node);
@@ -263,7 +270,7 @@ export const staleSentinels: Rule = {
   id: 'stale-sentinels',
   needs: ['container'],
   summary: 'Sentinels still count a sentinel that no longer exists',
-  severities: ['warning'],
+  severities: ['error', 'info'],
   repairs: ['resetSentinels'],
   afterMs: 30_000,
   find: (snapshot) =>
@@ -272,6 +279,8 @@ export const staleSentinels: Rule = {
       why: text('A majority is counted over all known sentinels: each missing one makes it harder to reach.'),
     }).map((match) => ({
       ...match,
+      // It becomes an error with the quorum that it costs.
+      severity: 'info',
       explains: wakeNodes(snapshot.nodes.filter((n) => n.intended === 'sentinel'))
         ? []
         : [{ rules: ['no-quorum'] }],
@@ -282,7 +291,7 @@ export const staleReplicas: Rule = {
   id: 'stale-replicas',
   needs: ['container'],
   summary: 'Sentinels still list a replica that no longer exists',
-  severities: ['warning'],
+  severities: ['info'],
   repairs: ['resetSentinels'],
   afterMs: 30_000,
   find: (snapshot) =>

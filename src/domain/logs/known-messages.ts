@@ -1,3 +1,4 @@
+import type { SettingName } from '../evidence';
 import { type Text, text } from '../text';
 
 /** What a log message means. Valkey says "primary" where Redis says "master". */
@@ -6,6 +7,8 @@ export interface KnownMessage {
   /** Follows a colon after the name of the node. */
   readonly cause: Text;
   readonly advice: Text;
+  /** The settings that lead to it, which the message does not name. */
+  readonly settings?: readonly SettingName[];
 }
 
 const DISK_FULL: KnownMessage = {
@@ -160,11 +163,13 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
   {
     pattern: /Address (already )?in use|port is already allocated/i,
     cause: text('its port is already in use'),
+    settings: ['port', 'tls-port', 'cluster-port'],
     advice: text('Choose another port, or stop what is using this one.'),
   },
   {
     pattern: /Cannot assign requested address|Address not available|Configured to not listen anywhere/i,
     cause: text('it cannot listen on the configured address'),
+    settings: ['bind', 'port', 'tls-port'],
     advice: text(
       'A container does not have its host’s addresses. Use “bind 0.0.0.0”, and set port or tls-port.',
     ),
@@ -198,6 +203,15 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     pattern:
       /Failed to (load (certificate|private key)|configure (TLS|CA))|No tls-\S+ configured|tls-ca-cert-dir must be|X\.509|to use TLS|private key file/i,
     cause: text('it cannot load its TLS certificates'),
+    settings: [
+      'tls-cert-file',
+      'tls-key-file',
+      'tls-ca-cert-file',
+      'tls-client-cert-file',
+      'tls-port',
+      'tls-replication',
+      'tls-cluster',
+    ],
     advice: text(
       'Check that the certificate, key and CA files are mounted, and that the server’s user can read them.',
     ),
@@ -206,6 +220,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     pattern:
       /because of ACL errors|while loading ACLs|setting an ACL file path is invalid|Error in user declaration/i,
     cause: text('its ACL users cannot be loaded'),
+    settings: ['aclfile'],
     advice: text(
       'Correct the rule or path in the message. Define users in the configuration or an ACL file, not both.',
     ),

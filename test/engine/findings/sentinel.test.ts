@@ -113,7 +113,7 @@ test('sentinels that give no name, where nobody comes in without one', async () 
     await bed.run(n, 'ACL', 'SETUSER', 'default', 'off');
   }
   const [found] = await watch.expect(id, ['no-auth-pass', 'failover-login']);
-  expect(found?.evidence[0]?.words).toBe('(the default user is off; may log in: watcher)');
+  expect(found?.evidence[1]?.words).toBe('(user default is off; may log in: watcher)');
   for (let i = 0; i < 3; i++) await say(i, 'SET', name, 'auth-user', 'watcher', 'auth-pass', 's3cret');
   await watch.expect(id, ['failover-login']);
   const seen = JSON.stringify(watch.examined(id));

@@ -44,7 +44,6 @@ export class FaultRound {
     await this.#truth.outlastTilt();
     let defects = await this.#truth.defectsAfter(setup.shape === 'replication' ? 7000 : 15_000);
     this.say(`redis-cli: ${listed(defects)}`);
-    this.say(`containers in each topology: ${await this.#product.find()}`);
     let statuses = [await this.#status()];
     const before = defects;
     defects = await this.#truth.defectsAfter(before.size === 0 ? 5000 : 0);

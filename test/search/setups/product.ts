@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { projectDir } from '../../lab/paths';
+import { cacheDir, projectDir } from '../../lab/paths';
 import { tryRun } from '../../lab/run';
 import type { Project } from './project';
 import { ADMIN_PASSWORD } from './setup';
@@ -33,21 +33,24 @@ export class Product {
 
   constructor(private readonly project: Project) {}
 
-  /** Finds the topology that has most of the setup's containers. @returns how many each topology has */
-  async find(): Promise<number[]> {
+  /** Finds the topology that has most of the setup's containers. */
+  async #find(): Promise<void> {
     const { result } = await this.#run<Topology[]>('ls');
     if (!Array.isArray(result)) throw new Error(`ls: ${JSON.stringify(result)}`);
     const count = ({ nodes }: Topology): number =>
       nodes.filter(({ container }) => container?.name.startsWith(`${this.project.name}-`)).length;
     const own = result.filter(count).sort((a, b) => count(b) - count(a));
-    this.#id = own[0]?.id;
-    return own.map(count);
+    this.#id = own[0]?.id ?? this.project.name;
   }
 
   async status(): Promise<Status> {
-    type Result = { health?: { sentence: string }; findings?: Finding[] };
+    type Result = { health?: { sentence: string }; findings?: Finding[]; nodes?: Topology['nodes'] };
     const { code, result } = await this.#run<Result>('status', ...this.#topology());
-    const { health, findings = [] } = result;
+    const { health, findings = [], nodes = [] } = result;
+    if (this.#id === undefined && nodes.length * 2 <= this.project.setup.services.length) {
+      await this.#find();
+      return this.status();
+    }
     return { isAlarm: code !== 0, headline: health?.sentence ?? JSON.stringify(result), findings };
   }
 
@@ -76,7 +79,7 @@ export class Product {
     const { code, stdout, stderr, trouble } = await tryRun(
       process.execPath,
       [program, '--engine', `unix://${this.project.engineSocket}`, '--json', '--timeout', '90s', ...args],
-      { timeoutMs: 150_000 },
+      { timeoutMs: 150_000, env: { ...process.env, NODE_COMPILE_CACHE: join(cacheDir, 'compiled') } },
     );
     if (code === undefined || !stdout) throw new Error(`${args[0]}: ${trouble ?? stderr}`);
     return { code, result: JSON.parse(stdout) as T };

@@ -190,9 +190,9 @@ test('which user is refused, and by whom, is told without a secret', () => {
   expect(lacking?.nodes).toEqual(['t/n5']);
   expect(refused?.nodes).toEqual(['t/n3', 't/n4']);
   expect(refused?.evidence).toEqual([
-    { node: 'n0', words: '(the default user is off; may log in: admin, sentinel)' },
-    { node: 'n3', words: '(auth-user t old; master)' },
-    { node: 'n4', words: '(auth-user t old; master)' },
+    { node: 'n3', words: '(auth-user is old)' },
+    { node: 'n0', words: '(user default is off; may log in: admin, sentinel)' },
+    { node: 'n4', words: '(auth-user is old)' },
   ]);
   expect(JSON.stringify(t)).not.toContain('s3cret');
 });

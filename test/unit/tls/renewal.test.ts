@@ -42,7 +42,7 @@ function certified(some: Readonly<Record<string, Partial<CertificateEvidence> & 
 test('a certificate is told of from a month before its end, and as an error from then on', () => {
   const told = (days: number) =>
     evaluateNow(certified({ n0: { days }, n1: { days: 400 } })(watched()), NOW).map((f) => f.severity);
-  expect([31, 29, 0].map(told)).toEqual([[], ['warning'], ['error']]);
+  expect([31, 29, 0].map(told)).toEqual([[], ['info'], ['error']]);
   // It ends with its authority's.
   const authorityUntil = NOW + 5 * DAY_MS;
   expect(rulesOf(certified({ n0: { days: 400, authorityUntil } })(watched()))).toEqual([

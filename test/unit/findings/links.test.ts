@@ -1,0 +1,137 @@
+import { expect, test } from 'vitest';
+import { type Settings, settingsIn } from '../../../src/domain/evidence';
+import { causesIn } from '../../../src/domain/findings/rule';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import { render } from '../../../src/domain/text';
+import { master } from '../domain/observed';
+import {
+  answering,
+  changed,
+  cluster,
+  findingsOf,
+  peersOf,
+  replication,
+  replicaWith,
+  sentinelSays,
+  watched,
+  withConfig,
+} from './broken';
+
+const set = (
+  t: TopologySnapshot,
+  settingsOf: (node: NodeSnapshot) => Settings | undefined,
+): TopologySnapshot => ({
+  ...t,
+  nodes: t.nodes.map((n) => ({
+    ...n,
+    evidence: { at: 1, ...n.evidence, settings: { port: String(n.port), ...settingsOf(n) } },
+  })),
+});
+
+const alarms = (t: TopologySnapshot): string[] =>
+  causesIn(findingsOf(t)).flatMap((f) => (f.severity === 'info' ? [] : `${f.rule}: ${render(f.what)}`));
+
+const DOWN = ['s_down', 'disconnected'];
+
+/** Each kind of link, down towards one node. */
+const LINKS = {
+  replication: {
+    to: 'n0',
+    rule: 'sync-fails',
+    t: changed(replication(), { n1: answering(replicaWith(0, { link: 'down' })) }),
+  },
+  monitoring: {
+    to: 'n0',
+    rule: 'sentinel-cannot-reach',
+    t: changed(watched(), { n3: answering(sentinelSays(3, { flags: DOWN })) }),
+  },
+  voting: {
+    to: 'n4',
+    rule: 'sentinel-cannot-reach',
+    t: changed(watched(), {
+      n3: answering(
+        sentinelSays(3, {
+          otherSentinels: peersOf(3).map((p) => (p.runId === 's4' ? { ...p, flags: DOWN } : p)),
+        }),
+      ),
+    }),
+  },
+  bus: {
+    to: 'n1',
+    rule: 'deaf-bus',
+    t: cluster({ peer: (p, by) => (p.id === 'b' && by !== 'b' ? { ...p, linkConnected: false } : p) }),
+  },
+};
+
+const tls = ({ port }: NodeSnapshot): Settings => ({
+  port: '0',
+  'tls-port': String(port),
+  'tls-replication': 'yes',
+  'tls-cluster': 'yes',
+});
+
+for (const [kind, { to, rule, t }] of Object.entries(LINKS)) {
+  test.each<[string, (node: NodeSnapshot, isTarget: boolean) => Settings, RegExp]>([
+    ['another address family', (_, is) => (is ? { bind: '::' } : {}), /not listen on IPv4 \(bind ::\)/],
+    ['another interface', (_, is) => (is ? { bind: '10.9.9.9' } : {}), /\(bind 10.9.9.9\)/],
+    ['TLS at the target only', (n, is) => (is ? tls(n) : {}), /lacks “tls-(replication|cluster) yes”/],
+    ['TLS everywhere else', (n, is) => (is ? {} : tls(n)), /not a tls-port|lacks “tls-cluster yes”/],
+    [
+      'TLS versions',
+      (n, is) => ({ ...tls(n), 'tls-protocols': is ? 'TLSv1.2' : 'TLSv1.3' }),
+      /tls-protocols/,
+    ],
+  ])(`${kind}: the first finding names %s`, (_, settingsOf, words) => {
+    const [first] = alarms(set(t, (n) => settingsOf(n, n.name === to)));
+    expect(first).toMatch(words);
+    expect(first).toContain(`${rule}: `);
+  });
+
+  test(`${kind}: settings that agree are not blamed`, () => {
+    expect(alarms(set(t, (n) => ({ ...tls(n), bind: '* -::*' })))).toEqual(alarms(t));
+  });
+}
+
+const unjoined: TopologySnapshot = {
+  ...cluster({ slots: () => [], state: 'fail', peer: (p, by) => (p.id === by ? p : undefined) }),
+  origin: 'discovered',
+};
+
+test('bus ports on which nothing listens are one cause with one repair', () => {
+  const t = set(unjoined, () => ({ 'cluster-announce-bus-port': '7001' }));
+  expect(alarms(t)).toEqual([expect.stringContaining('10.0.0.2:7001 (cluster-announce-bus-port)')]);
+  expect(findingsOf(t)[0]?.remedy).toEqual({
+    kind: 'action',
+    repair: {
+      kind: 'setConfig',
+      nodes: t.nodes.map(({ id }) => id),
+      settings: { 'cluster-announce-bus-port': '0' },
+    },
+  });
+});
+
+test('a router’s address is blamed only once a node has failed to reach it', () => {
+  const mapped = (): Settings => ({
+    'cluster-announce-ip': '192.168.1.5',
+    'cluster-announce-bus-port': '7001',
+  });
+  expect(alarms(set(unjoined, mapped))).toEqual(alarms(unjoined));
+  expect(alarms(set(cluster(), mapped))).toEqual([]);
+  expect(alarms(set(LINKS.bus.t, mapped))).toEqual([expect.stringContaining('(cluster-announce-ip, ')]);
+});
+
+test('a missing password is also named while the replica tries again', () => {
+  const locked = changed(replication(), {
+    n0: (n) =>
+      withConfig({ access: { unnamed: 'password', users: ['default'] } })({ ...n, answer: master() }),
+  });
+  const trying = { syncInProgress: true, sync: { readBytes: 0, totalBytes: 'preparing' } } as const;
+  for (const state of [{}, trying]) {
+    const t = changed(locked, { n1: answering(replicaWith(0, { link: 'down', ...state })) });
+    expect(findingsOf(t)[0]?.id).toBe('link-without-password/t/n1');
+  }
+});
+
+test('of a user’s line, only whether it is on becomes evidence', () => {
+  expect(settingsIn([['user', 'default', 'off', '>secret']])).toEqual({ 'user default': 'off' });
+});

@@ -22,7 +22,15 @@ const notices = thirdPartyNotices(
 write('ThirdPartyNotices.txt', notices);
 copyFileSync('LICENSE', join(outdir, 'LICENSE'));
 const pages = { 'docs/ci.md': 'README.md' };
-for (const page of ['command-line', 'compatibility', 'drills', 'json', 'library', 'topology-file'])
+for (const page of [
+  'cluster-check',
+  'command-line',
+  'compatibility',
+  'drills',
+  'json',
+  'library',
+  'topology-file',
+])
   pages[`docs/${page}.md`] = `${page}.md`;
 for (const [page, file] of Object.entries(pages))
   write(file, forPackage(readFileSync(page, 'utf8'), page, pages));

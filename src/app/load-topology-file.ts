@@ -21,12 +21,13 @@ export interface TopologyFile extends ParsedFile {
 /** Reads a topology file from this machine's disk. @throws Failure */
 export async function loadTopologyFile(path: string): Promise<TopologyFile> {
   const absolute = resolve(path);
-  // Reads one byte more than is allowed, however large the file is.
-  const bytes = await buffer(createReadStream(absolute, { end: LARGEST_FILE_BYTES })).catch(
-    (error: unknown) => {
-      throw new Failure(text('{0} cannot be read', path), { why: errorMessage(error) });
-    },
-  );
+  const bytes = await readSmallFile(path);
   checkFileSize(bytes.length, path);
   return { ...parseTopologyFile(decodeText(bytes), absolute), mark: fileMark(URI.file(absolute)) };
 }
+
+/** Reads at most one byte more than {@link LARGEST_FILE_BYTES}, however large the file is. @throws Failure */
+export const readSmallFile = (path: string): Promise<Buffer> =>
+  buffer(createReadStream(resolve(path), { end: LARGEST_FILE_BYTES })).catch((error: unknown) => {
+    throw new Failure(text('{0} cannot be read', path), { why: errorMessage(error) });
+  });

@@ -9,6 +9,7 @@ import {
 } from '../domain/programs/program-impact';
 import { joinTexts } from '../domain/text';
 import { adviceLines } from './client-report';
+import { junitXml } from './junit';
 import { say } from './output';
 import { programLabel } from './plain-programs';
 
@@ -119,35 +120,11 @@ export function junitReport(
       skipped: programVerdict(program) === 'survived' ? undefined : say(programSummary(program)),
     }))
     .filter(({ what }) => !expectations.some((one) => one.what === what));
-  const cases: readonly (Expectation & { readonly skipped?: string | undefined })[] = [
-    ...expectations,
-    ...others,
-  ];
-  const failures = cases.filter(({ failure }) => failure !== undefined).length;
-  const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
-  const seconds = (report.lastedMs / 1000).toFixed(3);
-  const name = `Failure drill on ${topology}`;
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites tests="${cases.length}" failures="${failures}">`,
-    `  <testsuite name="${xml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(report.at).toISOString().slice(0, 19)}">`,
-    ...cases.flatMap(({ what, failure, skipped }) => {
-      const test = `    <testcase classname="${xml(name)}" name="${xml(what)}" time="${seconds}"`;
-      const message = failure ?? skipped;
-      if (message === undefined) return [`${test}/>`];
-      return [
-        `${test}>`,
-        `      <${failure === undefined ? 'skipped' : 'failure'} message="${xml(message)}"/>`,
-        '    </testcase>',
-      ];
-    }),
-    `    <system-out>${[say(drillOutcome(report)), ...adviceLines(programs, report.shape)].map(xml).join('\n')}</system-out>`,
-    '  </testsuite>',
-    '</testsuites>',
-    '',
-  ].join('\n');
+  return junitXml({
+    name: `Failure drill on ${topology}`,
+    at: report.at,
+    lastedMs: report.lastedMs,
+    cases: [...expectations, ...others],
+    output: [say(drillOutcome(report)), ...adviceLines(programs, report.shape)],
+  });
 }
-
-/** Names and errors come from servers. Control characters are not allowed in XML, not even escaped. */
-const xml = (words: string): string =>
-  words.replace(/\p{Cc}/gu, ' ').replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);

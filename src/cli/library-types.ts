@@ -102,6 +102,8 @@ export interface TestTopology extends AsyncDisposable {
   apply(changes: TopologyChanges, options?: ChangeOptions): Promise<ApplyResult>;
   /** Breaks a node, undoes the fault, and reports what your programs and the drill's test clients went through. */
   drill(request?: DrillRequest): Promise<DrillResult>;
+  /** Starts to record what your programs send, to tell what a cluster would do with it. Not for clusters. */
+  checkCluster(options?: ClusterCheckOptions): Promise<ClusterRecording>;
   /**
    * The last lines of a node's log, 1,000 by default, without secrets. Without `node`, those of all nodes, each line
    * beginning with a name.
@@ -251,4 +253,55 @@ export interface ProgramResult {
     readonly what: string;
     readonly code: readonly { readonly library: string; readonly line: string }[];
   }[];
+}
+
+export interface ClusterCheckOptions {
+  /** Findings that do not count, such as `['FLUSHDB', 'KEYS session:*']`, or a JSON file that lists them. */
+  readonly accept?: string | readonly string[];
+}
+
+export interface ClusterRecording {
+  /** Ends the recording. Rejects if it broke off, or if nothing was recorded. */
+  stop(): Promise<ClusterCheckResult>;
+}
+
+export interface ClusterCheckResult {
+  /** Leaves out accepted findings. `failed`: something is refused or silently different. */
+  readonly verdict: 'passed' | 'depends' | 'failed';
+  readonly summary: string;
+  /** How many commands of your programs were checked. */
+  readonly commands: number;
+  /** The worst first. */
+  readonly findings: readonly ClusterCheckFinding[];
+  /** Entries of `accept` that nothing matched. */
+  readonly unusedAccepted: readonly string[];
+  /** Nodes that were not running when the recording began. */
+  readonly unrecordedNodes: readonly string[];
+  /** The whole report, as Markdown. */
+  readonly report: string;
+}
+
+/** A command and key pattern that would not work in the same way on a cluster. */
+export interface ClusterCheckFinding {
+  /** The command and its patterns, as `accept` takes them. */
+  readonly id: string;
+  /** `different`: another result, without an error. `depends`: some cluster clients make it work. */
+  readonly outcome: 'refused' | 'different' | 'depends';
+  /** Such as `cross-slot`, `transaction` or `one-node`. */
+  readonly rule: string;
+  readonly command: string;
+  readonly patterns: readonly string[];
+  readonly count: number;
+  /** The names and libraries of up to four clients that sent it. */
+  readonly programs: readonly string[];
+  /** Keys that were used together. Spaces, and bytes that are not text, appear as `\xNN`. */
+  readonly example: readonly { readonly key: string; readonly slot: number }[];
+  readonly accepted: boolean;
+  /** What would happen. */
+  readonly what: string;
+  readonly fix: string;
+  /** `keys`: those of the example, with the tag. `spreads`: whether it is an id, so that other ids get other slots. */
+  readonly hashTag:
+    | { readonly tag: string; readonly spreads: boolean; readonly keys: readonly string[] }
+    | undefined;
 }

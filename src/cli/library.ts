@@ -1,6 +1,7 @@
 import { demandReachable } from '../app/access';
 import type { ClosableApplication } from '../app/application';
 import { deleteBackups } from '../app/backup';
+import { startClusterCheck } from '../app/cluster-check';
 import { waitReady } from '../app/create';
 import type { NodeActionName } from '../app/node-actions';
 import { LOG_LINES, logLines, readNodeLogs } from '../app/node-logs';
@@ -11,6 +12,8 @@ import { proposeFailover } from '../app/proposals/failover';
 import { proposeNodeAction } from '../app/proposals/nodes';
 import { proposeReshard } from '../app/proposals/reshard';
 import { withChosenPassword } from '../app/proposals/topology';
+import { clusterCheckReport, clusterCommand } from '../app/reports/cluster-check-report';
+import { markdownText } from '../app/reports/document';
 import { changeRequest, plainApplied } from '../app/requested-changes';
 import { seedOf } from '../app/seed';
 import { selectContainerNodes } from '../app/select-node';
@@ -24,15 +27,20 @@ import { silentLog } from '../domain/log';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { acceptedFindings } from './accepted-findings';
 import { failureMessage, inCommands } from './advice';
 import { createApplication } from './application';
 import type {
   ApplyResult,
+  ClusterCheckOptions,
+  ClusterCheckResult,
+  ClusterRecording,
   startTopology as StartTopology,
   TestTopology,
   TopologyChanges,
 } from './library-types';
 import { say } from './output';
+import { CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
 import { plainDrill } from './plain-drill';
 import { randomName, specOf } from './topology-fields';
 
@@ -143,6 +151,7 @@ function testTopology(
       run(async (topology) =>
         plainDrill(name, await (await proposeDrill(app, topology, request)).run(operation)),
       ),
+    checkCluster: (options = {}) => run((topology) => record(app, topology, options, operation)),
     logs: (node, { tail = LOG_LINES } = {}) =>
       run(async (topology) => {
         const nodes = selectContainerNodes(topology, node === undefined ? [] : [node]);
@@ -153,6 +162,28 @@ function testTopology(
     remove,
     [Symbol.asyncDispose]: remove,
   };
+}
+
+async function record(
+  app: ClosableApplication,
+  { id, name, spec }: TopologySnapshot,
+  { accept }: ClusterCheckOptions,
+  operation: OperationContext,
+): Promise<ClusterRecording> {
+  const recording = await startClusterCheck(app, id, await acceptedFindings(accept), operation);
+  operation.signal.addEventListener('abort', recording.close);
+  let result: Promise<ClusterCheckResult> | undefined;
+  const stop = async (): Promise<ClusterCheckResult> => {
+    if (operation.signal.aborted) throw new Failure(text('{0} has been removed', name));
+    const check = await recording.stop(operation);
+    const document = clusterCheckReport(
+      CHECK_TITLE,
+      check,
+      clusterCommand(spec ? ['--image', spec.image] : []),
+    );
+    return { ...plainClusterCheck(check), report: markdownText(document, say) };
+  };
+  return { stop: () => (result ??= inWords(stop)) };
 }
 
 /** Deletes the backup that a version change takes: nothing of a test's topology may outlive it. */
@@ -168,8 +199,8 @@ async function applyChanges(
   const before = new Set((await backups()).map(({ id }) => id));
   try {
     const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
-    const { backup: _, notes, ...result } = plainApplied(await proposal.run(operation), inCommands);
-    return { ...result, notes: notes.filter((note) => !/\b(backup|backed up)\b/.test(note)) };
+    const { backup: _, ...result } = plainApplied(await proposal.run(operation), inCommands);
+    return result;
   } finally {
     const taken = (await backups()).filter(({ id }) => !before.has(id));
     await deleteBackups(app.monitor, taken, operation);

@@ -31,6 +31,7 @@ export function runProgram(
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
   deadline: AbortSignal | undefined,
+  outputTo: 'stdout' | 'stderr' = 'stdout',
 ): Promise<number> {
   // A terminal sends Ctrl-C to the program, too. Without one, the program gets a process group of its own, so that
   // signals reach whatever it has started, and each of them once.
@@ -38,7 +39,7 @@ export function runProgram(
   const detached = !isInTerminal && !isWindows;
   // Node itself could not start npm and its like on Windows, which are scripts there.
   const child = spawn(program, args, {
-    stdio: 'inherit',
+    stdio: outputTo === 'stdout' ? 'inherit' : [0, 2, 2],
     env: { ...process.env, ...variables },
     detached,
   });

@@ -45,16 +45,8 @@ export interface ParsedFile {
 export function parseTopologyFile(content: string, path: string): ParsedFile {
   checkFileSize(content.length, path);
   const file = baseName(path);
-  const source = content.replace(/^\uFEFF/, '');
-  const at = (offset: number, what: Text): Text => {
-    const lines = source.slice(0, offset).split(/\r\n?|\n/);
-    return text('{0}: {1}', `${file}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`, what);
-  };
-  const { root, value, error } = parse(source);
-  if (error)
-    throw invalidTopology(file, [
-      at(error.offset, text('The file is not valid JSON: {0}', syntaxAdvice(error))),
-    ]);
+  const { root, value, problem, at } = parseJson(content, file);
+  if (problem) throw invalidTopology(file, [problem]);
   if (root?.type !== 'object' || !value)
     throw invalidTopology(file, [
       at(
@@ -74,14 +66,32 @@ export function parseTopologyFile(content: string, path: string): ParsedFile {
 export const readTopologyFile = (content: string, path: string): Spec =>
   parseTopologyFile(content, path).spec;
 
-function parse(source: string): { root?: Node | undefined; value?: object; error?: ParseError | undefined } {
+export interface ParsedJson {
+  /** Undefined if the file is empty. */
+  readonly root?: Node | undefined;
+  readonly value?: object;
+  /** Why it is not valid JSON. */
+  readonly problem?: Text | undefined;
+  /** Puts the file, line and column before a text. */
+  at(offset: number, what: Text): Text;
+}
+
+/** Parses JSON as people write it, with comments and trailing commas. */
+export function parseJson(content: string, file: string): ParsedJson {
+  const source = content.replace(/^\uFEFF/, '');
+  const at = (offset: number, what: Text): Text => {
+    const lines = source.slice(0, offset).split(/\r\n?|\n/);
+    return text('{0}: {1}', `${file}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`, what);
+  };
   const errors: ParseError[] = [];
   try {
     const root = parseTree(source, errors, { allowTrailingComma: true, allowEmptyContent: true });
-    return { root, value: root && getNodeValue(root), error: errors[0] };
+    const [error] = errors;
+    const problem = error && at(error.offset, text('The file is not valid JSON: {0}', syntaxAdvice(error)));
+    return { root, value: root && getNodeValue(root), problem, at };
   } catch (error) {
     // The parser is recursive, and thousands of nested brackets overflow the stack.
-    if (error instanceof RangeError) return {};
+    if (error instanceof RangeError) return { root: { type: 'null', offset: 0, length: 0 }, at };
     throw error;
   }
 }

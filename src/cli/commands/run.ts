@@ -5,26 +5,61 @@ import { proposeCreation, swarmWarnings, type UpRequest } from '../../app/propos
 import { prepareSeed } from '../../app/seed';
 import { createTemporary } from '../../app/temporary-topology';
 import { NAT_MAP_VARIABLE } from '../../domain/connection-code/connection-info';
-import { throwIfCancelled } from '../../domain/failure';
+import { Failure, throwIfCancelled } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
+import type { Spec } from '../../domain/spec';
+import { text } from '../../domain/text';
+import { acceptedFindings } from '../accepted-findings';
 import { type VerdictOptions, withVerdictOptions } from '../drill-verdict';
 import { FAILED, type Invocation, OK, perform } from '../invocation';
 import { DRY_RUN, example } from '../options';
 import { say } from '../output';
 import { showPlans } from '../plans';
+import { checkProgram } from '../run-check';
 import { drillProgram } from '../run-drill';
 import { runProgram } from '../run-program';
-import { requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
+import { type CommandRequest, requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
 import { randomName } from '../topology-fields';
 
 interface RunOptions extends SpecOptions, VerdictOptions {
   /** The fault. */
   readonly drill?: string;
+  readonly checkCluster?: true;
+  /** The file with accepted findings. */
+  readonly accept?: string;
   readonly file?: string;
   readonly keepOnFailure?: true;
 }
 
-const DRILL_OPTIONS = ['maxProgramOutage', 'hold', 'maxOutage', 'maxLost', 'junit', 'markdown'] as const;
+/** Options that mean nothing without one of some others. */
+const NEEDS: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
+  maxProgramOutage: ['drill'],
+  hold: ['drill'],
+  maxOutage: ['drill'],
+  maxLost: ['drill'],
+  junit: ['drill', 'checkCluster'],
+  markdown: ['drill', 'checkCluster'],
+  accept: ['checkCluster'],
+};
+
+function checkCombination(command: Command, options: RunOptions): void {
+  const optionOf = (name: string): Option | undefined =>
+    command.options.find((option) => option.attributeName() === name);
+  for (const [name, needed] of Object.entries(NEEDS)) {
+    if (!(name in options) || needed.some((other) => other in options)) continue;
+    const others = needed.map((other) => `'${optionOf(other)?.flags}'`).join(' or ');
+    command.error(`error: option '${optionOf(name)?.long}' needs ${others}`);
+  }
+}
+
+/** A single server is enough for a check, unless more was asked for. @throws Failure */
+function specToCheck({ spec, asked = {}, file }: CommandRequest): Spec {
+  if (spec.shape === 'cluster')
+    throw new Failure(text('--check-cluster records a server that is not in a cluster'), {
+      next: text('Leave out the shape to check your program, or --check-cluster to run it on a cluster.'),
+    });
+  return spec.shape === 'replication' && !file && !('replicas' in asked) ? { ...spec, replicas: 0 } : spec;
+}
 
 export function addCommands(program: Command): void {
   const runCommand = withSpecOptions(program.command('run'))
@@ -43,7 +78,14 @@ export function addCommands(program: Command): void {
         '--drill <fault>',
         'once the program works, break its master in this way; then stop it, and fail unless it has survived',
       ).choices(FAULT_NAMES),
-    );
+    )
+    .addOption(
+      new Option(
+        '--check-cluster',
+        'record what the program sends to a single server, and fail if a cluster would refuse it or answer differently',
+      ).conflicts('drill'),
+    )
+    .option('--accept <file>', 'a JSON list of the findings of --check-cluster that do not count');
   withVerdictOptions(runCommand)
     .option(...DRY_RUN)
     .addHelpText(
@@ -52,20 +94,20 @@ export function addCommands(program: Command): void {
 The program finds the topology through REDIS_URL, REDIS_HOST, REDIS_PORT, and REDIS_SENTINELS and
 REDIS_SENTINEL_MASTER or REDIS_CLUSTER_NODES. Its exit code becomes that of this command; with --drill, the verdict does.
 ${example('run --shape sentinel --image redis:8 -- npm test')}
+  $ redis-topology-lab run --check-cluster -- npm test
   $ redis-topology-lab run --shape sentinel --drill freeze --max-program-outage 15s -- node server.js`,
     )
     .action((words: string[], options: RunOptions, command: Command) => {
-      const ofDrill = DRILL_OPTIONS.find((name) => options[name] !== undefined);
-      if (ofDrill && options.drill === undefined) {
-        const flag = command.options.find((option) => option.attributeName() === ofDrill)?.long;
-        command.error(`error: option '${flag}' needs '--drill <fault>'`);
-      }
+      checkCombination(command, options);
       const work = async (invocation: Invocation): Promise<unknown> => {
         const { file } = options;
         const name = randomName('run');
         const request = await requestOf(command, invocation, file === undefined ? { name } : { file });
-        const spec = file === undefined ? request.spec : { ...request.spec, name };
-        if (!invocation.options.dryRun) return run(invocation, { ...request, spec }, words, options);
+        const wanted = options.checkCluster ? specToCheck(request) : request.spec;
+        const spec = file === undefined ? wanted : { ...wanted, name };
+        const accepted = await acceptedFindings(options.accept);
+        if (!invocation.options.dryRun)
+          return run(invocation, { ...request, spec }, words, options, accepted);
         await prepareSeed(invocation.app, request.seed);
         return showPlans(invocation, proposeCreation(invocation.app, spec, request.password, request.seed));
       };
@@ -73,12 +115,13 @@ ${example('run --shape sentinel --image redis:8 -- npm test')}
     });
 }
 
-/** @returns the program's exit code, or that of the drill's verdict @throws Failure, Cancelled */
+/** @returns the program's exit code, or that of the verdict @throws Failure, Cancelled */
 async function run(
   invocation: Invocation,
   { spec, password, seed }: UpRequest,
   words: readonly string[],
   options: RunOptions,
+  accepted: readonly string[],
 ): Promise<number> {
   const { app, out, operation, deadline } = invocation;
   const { port, keepOnFailure, drill } = options;
@@ -102,7 +145,9 @@ async function run(
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
-    if (drill === undefined) code = await runProgram(program, args, topology.access.variables, deadline);
+    if (options.checkCluster)
+      code = await checkProgram(invocation, topology, { ...options, spec, words, accepted });
+    else if (drill === undefined) code = await runProgram(program, args, topology.access.variables, deadline);
     else {
       // A program that ends before the drill has failed too.
       code = FAILED;

@@ -1,6 +1,6 @@
 import { startableNodes } from '../../domain/capabilities';
 import { assertChecks, type Check } from '../../domain/checks';
-import { Failure } from '../../domain/failure';
+import { existing, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { outageOf } from '../../domain/outage';
 import type { Secrets } from '../../domain/secrets';
@@ -105,9 +105,8 @@ export async function finishTopology(
   operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const before = monitor.store.get(topologyId);
-  const spec = before?.spec;
-  if (!before || !spec) throw new Failure(text('This topology no longer exists.'));
+  const before = existing(monitor.store.get(topologyId));
+  const spec = existing(before.spec);
   if (spec.seeded && before.state !== 'complete') throw withoutItsData(before);
   if (before.nodes.length < nodeCount(spec)) {
     throw new Failure(
@@ -129,8 +128,7 @@ export async function finishTopology(
     before.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id),
     operation,
   );
-  const topology = monitor.store.get(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(monitor.store.get(topologyId));
   const nodes = await nodeHandles(monitor, topology);
   if (topology.exercise) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
   else {
@@ -168,8 +166,7 @@ export async function waitReady(
     text('waiting for {0} to be ready', name),
     async () => {
       await monitor.relist();
-      const topology = await monitor.askAll(topologyId);
-      if (!topology) throw new Failure(text('This topology no longer exists.'));
+      const topology = existing(await monitor.askAll(topologyId));
       // The others may not have noticed yet that a master is gone.
       const outage = outageOf(topology);
       if (outage) return new NotYet(render(outage.sentence));

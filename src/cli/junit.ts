@@ -1,0 +1,44 @@
+export interface TestCase {
+  readonly what: string;
+  readonly failure?: string | undefined;
+  readonly skipped?: string | undefined;
+}
+
+export interface TestSuite {
+  readonly name: string;
+  /** When it began, ms since 1970. */
+  readonly at: number;
+  readonly lastedMs: number;
+  readonly cases: readonly TestCase[];
+  readonly output: readonly string[];
+}
+
+/** A suite as JUnit XML, for the test reports of CI systems. */
+export function junitXml({ name, at, lastedMs, cases, output }: TestSuite): string {
+  const failures = cases.filter(({ failure }) => failure !== undefined).length;
+  const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
+  const seconds = (lastedMs / 1000).toFixed(3);
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    `<testsuites tests="${cases.length}" failures="${failures}">`,
+    `  <testsuite name="${xml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
+    ...cases.flatMap(({ what, failure, skipped }) => {
+      const test = `    <testcase classname="${xml(name)}" name="${xml(what)}" time="${seconds}"`;
+      const message = failure ?? skipped;
+      if (message === undefined) return [`${test}/>`];
+      return [
+        `${test}>`,
+        `      <${failure === undefined ? 'skipped' : 'failure'} message="${xml(message)}"/>`,
+        '    </testcase>',
+      ];
+    }),
+    `    <system-out>${output.map(xml).join('\n')}</system-out>`,
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
+}
+
+/** Names and errors come from servers. Control characters are not allowed in XML, not even escaped. */
+const xml = (words: string): string =>
+  words.replace(/\p{Cc}/gu, ' ').replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);

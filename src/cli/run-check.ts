@@ -1,0 +1,127 @@
+import { startClusterCheck } from '../app/cluster-check';
+import { clusterCheckReport, clusterCommand } from '../app/reports/cluster-check-report';
+import { type Document, markdownText, type SectionPart } from '../app/reports/document';
+import type { TemporaryTopology } from '../app/temporary-topology';
+import type { ClusterCheck } from '../domain/cluster-check/finding';
+import { Failure } from '../domain/failure';
+import { NEVER } from '../domain/operation-context';
+import type { Spec } from '../domain/spec';
+import { text } from '../domain/text';
+import { failureMessage } from './advice';
+import { writeText } from './files';
+import { FAILED, type Invocation, OK } from './invocation';
+import { junitXml, type TestCase } from './junit';
+import type { ClusterCheckFinding } from './library-types';
+import { SIGNS, say } from './output';
+import { CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
+import { runProgram } from './run-program';
+
+export interface CheckRequest {
+  readonly spec: Spec;
+  /** The program and its arguments. */
+  readonly words: readonly string[];
+  readonly accepted: readonly string[];
+  /** Files to write reports to. */
+  readonly junit?: string | undefined;
+  readonly markdown?: string | undefined;
+}
+
+const RECORDED = 'The program passes and is recorded to its end';
+
+/**
+ * Runs a program while its topology is recorded, and prints what a cluster would do.
+ * @returns the program's exit code if it failed, otherwise that of the verdict
+ * @throws Failure, Cancelled
+ */
+export async function checkProgram(
+  invocation: Invocation,
+  { id, access }: TemporaryTopology,
+  request: CheckRequest,
+): Promise<number> {
+  const { app, out, operation, deadline, options } = invocation;
+  const [program = '', ...args] = request.words;
+  const at = Date.now();
+  let code = OK;
+  let check: ClusterCheck;
+  try {
+    const recording = await startClusterCheck(app, id, request.accepted, operation);
+    try {
+      code = await runProgram(program, args, access.variables, deadline, options.json ? 'stderr' : 'stdout');
+      // Ctrl-C is how a program that keeps running is ended, and its report is still wanted.
+      check = await recording.stop(operation.signal.aborted ? { ...operation, signal: NEVER } : operation);
+    } finally {
+      recording.close();
+    }
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    // The reports of an earlier run must not be taken for this one's.
+    const failure = failureMessage(error);
+    await writeReports(request, at, { heading: CHECK_TITLE, lead: [text('{0}', failure)], sections: [] }, [
+      { what: RECORDED, failure },
+    ]);
+    out.failure(error, undefined);
+    return code || FAILED;
+  }
+  return conclude(invocation, request, check, at, code);
+}
+
+async function conclude(
+  { out }: Invocation,
+  request: CheckRequest,
+  check: ClusterCheck,
+  at: number,
+  code: number,
+): Promise<number> {
+  const { spec, words } = request;
+  const access = [...(spec.auth === 'none' ? [] : ['--auth', spec.auth]), ...(spec.tls ? ['--tls'] : [])];
+  const next = clusterCommand(['--image', spec.image, ...access], words);
+  const failure =
+    code === OK
+      ? undefined
+      : `The program exited with ${code}, so the check covers only what it did until then.`;
+  const report = clusterCheckReport(CHECK_TITLE, check, next);
+  const document = failure ? { ...report, lead: [text('{0}', failure), ...report.lead] } : report;
+  const result = plainClusterCheck(check);
+  const verdict = failure && result.verdict !== 'failed' ? 'incomplete' : result.verdict;
+  const summary = document.lead.map(say).join(' ');
+  const sign = { passed: SIGNS.ok, failed: SIGNS.error, depends: SIGNS.warning, incomplete: SIGNS.warning }[
+    verdict
+  ];
+  await writeReports(request, at, document, [{ what: RECORDED, failure }, ...result.findings.map(testCase)]);
+  out.result({ ...result, verdict, summary, programExitCode: code, next }, [
+    '',
+    `${sign} ${summary}`,
+    ...sectionLines(document),
+  ]);
+  return code || (verdict === 'failed' ? FAILED : OK);
+}
+
+/** What does not fail the command must neither fail the suite nor look as if it had passed. */
+function testCase({ id, rule, outcome, accepted, what, fix }: ClusterCheckFinding): TestCase {
+  const name = `${id} (${rule}, ${accepted ? 'accepted' : outcome})`;
+  const message = `${what} ${fix}`;
+  return accepted || outcome === 'depends'
+    ? { what: name, skipped: message }
+    : { what: name, failure: message };
+}
+
+async function writeReports(
+  { junit, markdown }: CheckRequest,
+  at: number,
+  document: Document,
+  cases: readonly TestCase[],
+): Promise<void> {
+  const output = [...document.lead.map(say), ...sectionLines(document)];
+  if (markdown) await writeText(markdown, markdownText(document, say));
+  if (junit)
+    await writeText(junit, junitXml({ name: CHECK_TITLE, at, lastedMs: Date.now() - at, cases, output }));
+}
+
+/** Without the escapes of Markdown, so that names can be copied. */
+function sectionLines({ sections }: Document): string[] {
+  const linesOf = (part: SectionPart): string[] => {
+    if (part.kind === 'note') return [`    ${say(part.note)}`];
+    return part.kind === 'commands' ? part.lines.map((line) => `  ${line}`) : [];
+  };
+  return sections.flatMap(({ title, parts }) => ['', say(title), ...parts.flatMap(linesOf)]);
+}

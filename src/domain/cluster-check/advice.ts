@@ -1,0 +1,133 @@
+import { type Text, text } from '../text';
+import type { ClusterFinding, KeyOwner } from './finding';
+import { withTag } from './key-names';
+import { isSplittable } from './libraries';
+
+/** What would happen on a cluster. */
+export function consequenceOf({ rule, outcome, command }: ClusterFinding): Text {
+  const depends = outcome === 'depends';
+  switch (rule) {
+    case 'cross-slot':
+      return depends
+        ? text(
+            'Its keys are in several slots. It fails with CROSSSLOT unless your cluster client splits it by slot.',
+          )
+        : text('Its keys are in several slots, so it fails with CROSSSLOT.');
+    case 'transaction':
+      return depends
+        ? text(
+            'A transaction over several slots fails. With a cluster client, Keyv and the pipeline() of redis-py send these commands separately, so they are no longer atomic.',
+          )
+        : text('A transaction over several slots fails.');
+    case 'watch':
+      return text(
+        'A watched key is not in the slot of the transaction, which may go ahead although that key has changed.',
+      );
+    case 'undeclared-key':
+      return text(
+        'The script uses a key that it does not declare, and fails whenever that key is on another node.',
+      );
+    case 'sort-pattern':
+      return text('A cluster refuses BY and GET patterns that may lead to other slots.');
+    case 'database':
+      return text(
+        'A cluster has only database 0. Some clients fail; others use database 0 without telling you.',
+      );
+    case 'one-node':
+      return depends
+        ? text('{0} covers only one node, unless your cluster client sends it to all of them.', command)
+        : text('{0} covers only the node that receives it.', command);
+    case 'notifications':
+      return text(
+        'Each node notifies only its own subscribers, so you miss the events of all other masters.',
+      );
+    case 'loaded-code':
+      return depends
+        ? text('The code is loaded on only one node, unless your cluster client sends it to all of them.')
+        : text('The code is loaded on only one node, and calls fail on the others.');
+  }
+}
+
+/** What to change. */
+export function fixesOf(finding: ClusterFinding): Text[] {
+  const { rule, command, owner } = finding;
+  if (owner) return [optionOf(owner)];
+  switch (rule) {
+    case 'cross-slot':
+      return [
+        ...tagAdvice(finding),
+        ...(isSplittable(command)
+          ? [text('If it need not be atomic, you can send one command per key instead.')]
+          : []),
+      ];
+    case 'transaction':
+    case 'watch':
+      return tagAdvice(finding);
+    case 'undeclared-key':
+      return [text('Pass every key to the script in KEYS.'), ...tagAdvice(finding)];
+    case 'sort-pattern':
+      return [
+        text(
+          'Sort in your program. From Redis 7.4 and Valkey 8 on, you can instead give the key and the patterns the same hash tag.',
+        ),
+      ];
+    case 'database':
+      return [
+        text(
+          'Use database 0, and keep the data apart with key prefixes. Valkey 9 can have more databases: see its setting cluster-databases.',
+        ),
+      ];
+    case 'one-node':
+      return [
+        command === 'PUBSUB'
+          ? text('Ask every node, and combine the replies.')
+          : text('Send it to every master, and combine the replies.'),
+      ];
+    case 'notifications':
+      return [text('Subscribe on every master, with a connection to each.')];
+    case 'loaded-code':
+      return [
+        command === 'SCRIPT'
+          ? text('Send the script with EVAL whenever EVALSHA fails with NOSCRIPT.')
+          : text('Load the functions on every master.'),
+      ];
+  }
+}
+
+/** The keys of the example, with the suggested hash tag. */
+export const taggedKeys = ({ example, hashTag }: ClusterFinding): string[] =>
+  hashTag ? example.map(({ key }) => withTag(key, hashTag.tag)) : [];
+
+function tagAdvice(finding: ClusterFinding): Text[] {
+  const { hashTag } = finding;
+  if (!hashTag) return [];
+  const advice = text('Give the keys the same hash tag, as in {0}.', taggedKeys(finding).join(', '));
+  const warning = text(
+    'Beware: that puts every key with {0} in one slot, on one master.',
+    `{${hashTag.tag}}`,
+  );
+  return hashTag.spreads ? [advice] : [advice, warning];
+}
+
+function optionOf(owner: KeyOwner): Text {
+  switch (owner) {
+    case 'bull':
+      return text(
+        'These look like keys of Bull or BullMQ. Set {0} on the queue and its workers. Queues with the same prefix share one slot, which those of a flow must.',
+        "prefix: '{jobs}'",
+      );
+    case 'bottleneck':
+      return text(
+        'These look like keys of Bottleneck. Put its id in braces, as in {0}, and use its ioredis datastore with clusterNodes.',
+        "id: '{limiter}'",
+      );
+    case 'bee-queue':
+      return text(
+        'These look like keys of bee-queue. It has no cluster client, so a hash tag is not enough: keep it on a server that is not in a cluster.',
+      );
+    case 'celery':
+      return text(
+        'These look like keys of Celery. Its redis transport has no cluster client: keep the broker on a server that is not in a cluster.',
+      );
+  }
+}

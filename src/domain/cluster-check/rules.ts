@@ -1,0 +1,84 @@
+import type { Incident } from './finding';
+import { type Bytes, slotOf, strayKey } from './key-names';
+import { callsScript, type SentCommand, wordsOf } from './key-positions';
+
+export type Breach = Omit<Incident, 'sender'>;
+
+/** EVAL and EVALSHA count as one: libraries switch between them. */
+export const shownCommand = (name: string): string =>
+  callsScript(name) ? name.replace(/SHA|_RO/g, '') : name;
+
+/**
+ * What a cluster would not do in the same way, as far as one command shows it.
+ * @param sortsByTag whether this server version accepts patterns of SORT that have the key's hash tag
+ */
+export function breachesOf(command: SentCommand, keys: readonly Bytes[], sortsByTag: boolean): Breach[] {
+  const own = ownBreach(command, sortsByTag);
+  const breaches = own ? [own] : [];
+  if (strayKey(keys) !== undefined)
+    breaches.push({ rule: 'cross-slot', command: shownCommand(command.name), keys });
+  return breaches;
+}
+
+function ownBreach(command: SentCommand, sortsByTag: boolean): Breach | undefined {
+  const { name } = command;
+  const ifAny = (rule: Breach['rule'], keys: readonly Bytes[]): Breach | undefined =>
+    keys.length > 0 ? { rule, command: name, keys } : undefined;
+  const isOther = (database: Bytes): boolean => database !== '0';
+  switch (name) {
+    case 'SELECT':
+      return ifAny('database', wordsOf(command, 1).filter(isOther));
+    case 'SWAPDB':
+      return ifAny('database', wordsOf(command, 1));
+    case 'MOVE':
+      return ifAny('database', wordsOf(command, 2));
+    case 'COPY':
+      return ifAny('database', optionValues(command, 3, 'DB').filter(isOther));
+    case 'KEYS':
+      return ifAny('one-node', wordsOf(command, 1));
+    case 'SCAN':
+      return ifAny('one-node', [optionValues(command, 2, 'MATCH').at(-1) ?? '*']);
+    case 'DBSIZE':
+    case 'RANDOMKEY':
+    case 'FLUSHDB':
+    case 'FLUSHALL':
+      return { rule: 'one-node', command: name, keys: [] };
+    case 'PUBSUB':
+      return /^(?:channels|numsub|numpat|shardchannels)$/i.test(command.word(1))
+        ? { rule: 'one-node', command: name, keys: wordsOf(command, 2) }
+        : undefined;
+    case 'SUBSCRIBE':
+    case 'PSUBSCRIBE':
+      return ifAny(
+        'notifications',
+        wordsOf(command, 1).filter((channel) => /^__key(?:space|event|\*)/.test(channel)),
+      );
+    case 'SCRIPT':
+    case 'FUNCTION':
+      return /^(?:load|restore)$/i.test(command.word(1))
+        ? { rule: 'loaded-code', command: name, keys: [command.word(1).toUpperCase()] }
+        : undefined;
+    case 'SORT':
+    case 'SORT_RO': {
+      const refused = refusedPatterns(command, sortsByTag);
+      return refused.length > 0 ? ifAny('sort-pattern', [command.word(1), ...refused]) : undefined;
+    }
+    default:
+      return undefined;
+  }
+}
+
+const optionValues = (command: SentCommand, from: number, option: string): Bytes[] =>
+  wordsOf(command, from).filter((_, i, words) => words[i - 1]?.toUpperCase() === option);
+
+function refusedPatterns(command: SentCommand, sortsByTag: boolean): Bytes[] {
+  // BY without a wildcard only turns sorting off.
+  const patterns = [
+    ...optionValues(command, 2, 'BY').filter((by) => by.includes('*')),
+    ...optionValues(command, 2, 'GET'),
+  ];
+  const staysInSlot = (pattern: Bytes): boolean =>
+    pattern === '#' ||
+    (/^[^*?[\\{]*\{[^*?[\\}]+\}/.test(pattern) && slotOf(pattern) === slotOf(command.word(1)));
+  return patterns.filter((pattern) => !(sortsByTag && staysInSlot(pattern)));
+}

@@ -1,0 +1,186 @@
+import type { Duplex } from 'node:stream';
+import type { Incident } from '../domain/cluster-check/finding';
+import type { Bytes } from '../domain/cluster-check/key-names';
+import {
+  type KeyPositions,
+  keyPositions,
+  keysOf,
+  type SentCommand,
+  wordsOf,
+} from '../domain/cluster-check/key-positions';
+import { ServerTraffic } from '../domain/cluster-check/server-traffic';
+import { parseClientList } from '../domain/parse/client-list';
+import { parseInfo } from '../domain/parse/info';
+import { NodeConnection } from './connection';
+import type { Target } from './dial';
+import { openClient } from './open-client';
+import { ConnectionLost, NoReply, ServerError, within } from './reply';
+import { parseSentCommand } from './sent-command';
+
+const ANSWER_MS = 15_000;
+
+/** How often the server lists its clients, which names them and shows which are gone. */
+const LIST_EVERY_MS = 1000;
+
+const LINE_FEED = 0x0a;
+
+/**
+ * Reads all that one server executes (MONITOR), and reports what a cluster would not do alike. If it falls behind, the
+ * backlog waits on the server, so nothing is skipped and nothing piles up here.
+ */
+export class Recorder {
+  /** Resolves with the cause when the recording ends, also after {@link close}. */
+  readonly ended: Promise<unknown>;
+  readonly #stream: Duplex;
+  /** For questions, whose replies must not wait behind the backlog. */
+  readonly #connection: NodeConnection;
+  readonly #positions: KeyPositions;
+  readonly #traffic: ServerTraffic;
+  /** Who waits for the replies that are due on the stream, in order. */
+  readonly #waiting: ((refusal?: ServerError) => void)[] = [];
+  readonly #timer: NodeJS.Timeout;
+  /** The lines of a reply to CLIENT LIST that is arriving. */
+  #listing: string[] | undefined;
+  #chunks = 0;
+
+  private constructor(
+    stream: Duplex,
+    connection: NodeConnection,
+    positions: KeyPositions,
+    traffic: ServerTraffic,
+  ) {
+    this.#stream = stream;
+    this.#connection = connection;
+    this.#positions = positions;
+    this.#traffic = traffic;
+    stream.pause().removeAllListeners('data');
+    this.#timer = setInterval(() => {
+      // A server that is busy with a script refuses, and is asked again.
+      if (this.#waiting.length === 0) this.#send('CLIENT LIST', () => {});
+    }, LIST_EVERY_MS);
+    this.ended = this.#read()
+      .catch((error: unknown) => error)
+      .finally(() => this.close());
+  }
+
+  /** Resolves once the server is being recorded. @throws NoRoute, NoReply, ServerError */
+  static async open(target: Target, report: (incident: Incident) => void): Promise<Recorder> {
+    const connection = new NodeConnection(target);
+    let recorder: Recorder | undefined;
+    try {
+      const positions = keyPositions(await connection.run(['COMMAND'], ANSWER_MS));
+      const info = parseInfo(String(await connection.run(['INFO', 'server'], ANSWER_MS)));
+      const version = Number.parseFloat(info.get('valkey_version') ?? info.get('redis_version') ?? '');
+      const { redis, stream } = await openClient(target, ANSWER_MS);
+      // The client must have all its replies before the stream is taken from it.
+      await within(ANSWER_MS, redis.ping()).catch((error: unknown) => {
+        stream.destroy();
+        throw error;
+      });
+      recorder = new Recorder(stream, connection, positions, new ServerTraffic(report, version >= 7.4));
+      await Promise.all([recorder.#ask('CLIENT LIST'), recorder.#ask('MONITOR')]);
+      return recorder;
+    } catch (error) {
+      (recorder ?? connection).close();
+      throw error;
+    }
+  }
+
+  get commands(): number {
+    return this.#traffic.commands;
+  }
+
+  /** Resolves when all that the server has executed so far is judged. @throws why the recording broke off */
+  catchUp(): Promise<void> {
+    return this.#ask('CLIENT LIST');
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#stream.destroy();
+    this.#connection.close();
+  }
+
+  #send(command: string, onReply: (refusal?: ServerError) => void): void {
+    this.#waiting.push(onReply);
+    if (this.#stream.writable) this.#stream.write(`${command}\r\n`);
+  }
+
+  /** The reply follows the backlog, so the time limit is on silence. */
+  async #ask(command: string): Promise<void> {
+    const replied = Promise.race([this.ended, new Promise((resolve) => this.#send(command, resolve))]);
+    for (;;) {
+      const before = this.#chunks;
+      const trouble = await within(ANSWER_MS, replied).catch((error: unknown) => error);
+      if (trouble === undefined) return;
+      if (!(trouble instanceof NoReply) || before === this.#chunks) throw trouble;
+    }
+  }
+
+  async #read(): Promise<never> {
+    let begun: Buffer[] = [];
+    for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
+      this.#chunks++;
+      const lines: Buffer[] = [];
+      let start = 0;
+      for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, start)) {
+        const rest = chunk.subarray(start, end);
+        lines.push(begun.length > 0 ? Buffer.concat([...begun, rest]) : rest);
+        begun = [];
+        start = end + 1;
+      }
+      if (start < chunk.length) begun.push(chunk.subarray(start));
+      await this.#take(lines);
+    }
+    throw new ConnectionLost('the server closed the connection');
+  }
+
+  /** Commands are judged at once, up to the first whose keys the server must name. The rest shares that round trip. */
+  async #take(lines: readonly Buffer[]): Promise<void> {
+    const unknown: SentCommand[] = [];
+    const later: ((answers: readonly Bytes[][]) => void)[] = [];
+    for (const line of lines) {
+      const command = parseSentCommand(line);
+      const keys = command && keysOf(command, this.#positions);
+      const index = command && !keys ? unknown.push(command) - 1 : 0;
+      const judge = (answers: readonly Bytes[][]): void =>
+        command
+          ? this.#traffic.add(command, keys ?? answers[index] ?? [])
+          : this.#takeReply(line.toString('latin1'));
+      if (unknown.length === 0) judge([]);
+      else later.push(judge);
+    }
+    if (unknown.length === 0) return;
+    const answers = await this.#askForKeys(unknown);
+    for (const judge of later) judge(answers);
+  }
+
+  async #askForKeys(commands: readonly SentCommand[]): Promise<Bytes[][]> {
+    const questions = commands.map((command) => [
+      'COMMAND',
+      'GETKEYS',
+      ...wordsOf(command, 0).map((word) => Buffer.from(word, 'latin1')),
+    ]);
+    return (await this.#connection.batchBytes(questions, ANSWER_MS)).map((reply) => {
+      if (
+        reply instanceof ServerError &&
+        !/no key arguments|Invalid (?:number of )?arguments/.test(reply.message)
+      )
+        throw reply;
+      return Array.isArray(reply) ? reply.filter(Buffer.isBuffer).map((key) => key.toString('latin1')) : [];
+    });
+  }
+
+  #takeReply(line: string): void {
+    if (this.#listing && line !== '\r') this.#listing.push(line);
+    else if (this.#listing) {
+      this.#traffic.listed(parseClientList(this.#listing.join('\n')));
+      this.#listing = undefined;
+      this.#waiting.shift()?.();
+    } else if (line.startsWith('$')) this.#listing = [];
+    else if (line.startsWith('-')) this.#waiting.shift()?.(new ServerError(line.slice(1).trim()));
+    else if (line === '+OK\r') this.#waiting.shift()?.();
+    // The line is not quoted: it may contain values.
+    else throw new Error('a line of MONITOR was not understood');
+  }
+}

@@ -1,0 +1,151 @@
+// @module-tag posix
+
+import { join } from 'node:path';
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { startTopology } from '../../../src/cli/library';
+import type { TestTopology } from '../../../src/cli/library-types';
+import type { Outcome } from '../../../src/domain/cluster-check/finding';
+import { projectDir } from '../../lab/paths';
+import { type RunResult, tryRun } from '../../lab/run';
+import { uniqueName } from '../../lab/run-record';
+import { currentRedisPy } from '../programs/current-redis-py';
+import { debianPython, nodeLibraries } from './libraries';
+
+/** The worst outcome that the check reports, and what a real cluster does. `fixable`: it fails until the fix is applied. */
+type Scenario = readonly [name: string, reported: Outcome | 'nothing', truth: 'works' | 'fixable' | 'fails'];
+
+const NODE: readonly Scenario[] = [
+  ['BullMQ', 'refused', 'fixable'],
+  ['BullMQ with its own prefix', 'refused', 'fixable'],
+  ['BullMQ flow with a tag for each queue', 'refused', 'fixable'],
+  ['Bull', 'refused', 'fixable'],
+  ['Bottleneck', 'refused', 'fixable'],
+  ['redlock on two resources', 'refused', 'fixable'],
+  ['ioredis MGET', 'refused', 'fixable'],
+  ['ioredis DEL of many keys', 'refused', 'fixable'],
+  ['ioredis RENAME', 'refused', 'fixable'],
+  ['ioredis ZUNIONSTORE', 'refused', 'fixable'],
+  ['ioredis XREAD', 'refused', 'fixable'],
+  ['ioredis transaction', 'refused', 'fixable'],
+  ['ioredis script with an undeclared key', 'refused', 'fixable'],
+  ['ioredis script without keys', 'refused', 'fixable'],
+  ['ioredis SORT BY', 'refused', 'fixable'],
+  ['ioredis second database', 'refused', 'fixable'],
+  ['node-redis transaction', 'refused', 'fixable'],
+  ['node-redis SINTER', 'refused', 'fixable'],
+  ['ioredis WATCH of another slot', 'different', 'fixable'],
+  ['ioredis SCRIPT LOAD', 'different', 'fixable'],
+  ['ioredis FUNCTION LOAD', 'different', 'fixable'],
+  ['ioredis KEYS', 'different', 'fixable'],
+  ['ioredis SCAN', 'different', 'fixable'],
+  ['ioredis FLUSHDB', 'different', 'fixable'],
+  ['ioredis keyspace notifications', 'different', 'fixable'],
+  ['node-redis 5 KEYS', 'different', 'fixable'],
+  ['bee-queue', 'refused', 'fails'],
+  ['ioredis pipeline', 'nothing', 'fails'],
+  ['connect-redis all and clear', 'depends', 'works'],
+  ['Keyv in bulk', 'depends', 'works'],
+  ['socket.io adapter', 'depends', 'works'],
+  ['node-redis MGET', 'depends', 'works'],
+  ['node-redis KEYS', 'depends', 'works'],
+  ['BullMQ with a hash tag', 'nothing', 'works'],
+  ['Bull with a hash tag', 'nothing', 'works'],
+  ['redlock on one resource', 'nothing', 'works'],
+  ['rate-limiter-flexible', 'nothing', 'works'],
+  ['connect-redis get', 'nothing', 'works'],
+  ['ioredis binary keys with one tag', 'nothing', 'works'],
+  ['ioredis transaction in one slot', 'nothing', 'works'],
+  ['ioredis script with an undeclared key in its slot', 'nothing', 'works'],
+  ['ioredis SORT within a slot', 'nothing', 'works'],
+];
+
+/** It does not tell the server its name. */
+const DEBIAN_PYTHON: readonly Scenario[] = [
+  ['celery', 'refused', 'fails'],
+  ['rpoplpush', 'refused', 'fixable'],
+  ['keys', 'different', 'fixable'],
+  ['scan_iter', 'different', 'works'],
+  ['delete', 'depends', 'works'],
+  ['pipeline', 'depends', 'works'],
+];
+
+const CURRENT_PYTHON: readonly Scenario[] = [
+  ['mget', 'depends', 'fixable'],
+  ['keys', 'different', 'fixable'],
+  ['scan_iter', 'depends', 'works'],
+  ['pipeline', 'depends', 'works'],
+  ['lock', 'depends', 'works'],
+];
+
+let single: TestTopology;
+let cluster: TestTopology;
+
+beforeAll(async () => {
+  const both = { image: 'redis:8.6', extraConfig: ['notify-keyspace-events E$'] };
+  single = await startTopology({ ...both, name: uniqueName('single'), replicas: 0 });
+  cluster = await startTopology({
+    ...both,
+    name: uniqueName('truth'),
+    shape: 'cluster',
+    replicasPerMaster: 0,
+  });
+});
+
+afterAll(() => Promise.all([single?.remove(), cluster?.remove()]));
+
+async function empty({ nodes }: TestTopology): Promise<void> {
+  for (const node of nodes) {
+    const client = new Redis(node);
+    await Promise.all([client.flushall(), client.script('FLUSH'), client.function('FLUSH')]).finally(() =>
+      client.disconnect(),
+    );
+  }
+}
+
+async function compare(
+  [name, reported, truth]: Scenario,
+  program: string,
+  file: string,
+  env = {},
+): Promise<void> {
+  const runOn = (topology: TestTopology, more = {}): Promise<RunResult> =>
+    tryRun(program, [join(projectDir, 'test/engine/cluster-check', file), name], {
+      timeoutMs: 40_000,
+      env: { PATH: process.env.PATH, ...env, ...topology.env, ...more },
+    });
+  await Promise.all([empty(single), empty(cluster)]);
+  const recording = await single.checkCluster();
+  const alone = await runOn(single);
+  expect(alone.code, alone.stderr).toBe(0);
+  const { findings, report } = await recording.stop();
+  const real = await runOn(cluster);
+  expect([findings[0]?.outcome ?? 'nothing', real.code], report + real.stderr).toEqual([
+    reported,
+    truth === 'works' ? 0 : 1,
+  ]);
+  if (truth !== 'fixable') return;
+  await empty(cluster);
+  const fixed = await runOn(cluster, { FIX: JSON.stringify(findings) });
+  expect(fixed.code, report + fixed.stderr).toBe(0);
+}
+
+test.for(NODE)('%s: reported as %s; on a cluster: %s', async (scenario) =>
+  compare(scenario, process.execPath, 'scenarios.cjs', { LIBRARIES: await nodeLibraries() }),
+);
+
+test.for(DEBIAN_PYTHON)('Debian’s redis-py, %s: reported as %s; on a cluster: %s', async (scenario) =>
+  compare(scenario, await debianPython(), 'scenarios.py'),
+);
+
+test.for(CURRENT_PYTHON)('current redis-py, %s: reported as %s; on a cluster: %s', async (scenario) =>
+  compare(scenario, await currentRedisPy(), 'scenarios.py'),
+);
+
+test('of these scenarios, 90 % of those that fail on a cluster fail the check, and none that works is called refused', () => {
+  const all = [...NODE, ...DEBIAN_PYTHON, ...CURRENT_PYTHON];
+  const failing = all.filter(([, , truth]) => truth !== 'works');
+  const found = failing.filter(([, reported]) => reported === 'refused' || reported === 'different');
+  expect(found.length / failing.length).toBeGreaterThanOrEqual(0.9);
+  expect(all.filter(([, reported, truth]) => reported === 'refused' && truth === 'works')).toEqual([]);
+});

@@ -1,3 +1,4 @@
+import { type ConsoleNews, isConsoleEntry } from './domain/console/entry';
 import { FAULTS, type Fault } from './domain/drill/faults';
 import type { Finding } from './domain/findings/rule';
 import type { OutagePeriod } from './domain/history/outage-log';
@@ -55,8 +56,8 @@ const TOPOLOGY_ACTIONS = [
   'addSentinels',
   'doExerciseStep',
   'endExercise',
+  'startExercise',
   'saveTopologyReport',
-  'howBuilt',
   'changeSettings',
   'startTraffic',
   'chooseTraffic',
@@ -81,6 +82,8 @@ export type CommandCall =
       readonly action: NodeAction;
       /** The fault a drill injects; if omitted, the user is asked. */
       readonly fault?: Fault;
+      /** What to type into the terminal that `openCli` opens. */
+      readonly line?: string;
     }
   | {
       readonly name: 'topology';
@@ -113,8 +116,17 @@ export type MigrationCall =
   | { readonly name: 'moveBack'; readonly moves: readonly Move[] }
   | { readonly name: 'migration'; readonly action: MigrationAction };
 
+/** Calls of the console. What comes of them arrives in `console` messages. */
+export type ConsoleCall = { readonly name: 'console' } & (
+  | { readonly action: 'replay' | 'cancel' | 'close' }
+  /** Answered with the node's `ListedCommand`s (domain/console/command-list.ts). */
+  | { readonly action: 'commands'; readonly node: string }
+  /** Answered with whether the command succeeded. */
+  | { readonly action: 'run'; readonly node: string; readonly line: string }
+);
+
 /** A call that the extension handles for a topology. */
-export type HostCall = CommandCall | QueryCall | MigrationCall;
+export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall;
 
 /** Runs a remedy offered with a failed call. */
 interface RemedyCall {
@@ -151,8 +163,13 @@ export function parseToHost(v: unknown): ToHost | undefined {
   if (call.name === 'node' && typeof call.node === 'string') {
     const action = NODE_ACTIONS.find((a) => a === call.action);
     const fault = FAULTS.find((f) => f === call.fault);
+    const line = typeof call.line === 'string' && { line: call.line };
     return (
-      action && { kind: 'call', id, call: { name: 'node', node: call.node, action, ...(fault && { fault }) } }
+      action && {
+        kind: 'call',
+        id,
+        call: { name: 'node', node: call.node, action, ...(fault && { fault }), ...line },
+      }
     );
   }
   if (call.name === 'report' && typeof call.drill === 'number') {
@@ -174,8 +191,16 @@ export function parseToHost(v: unknown): ToHost | undefined {
   if (call.name === 'slotStats') return { kind: 'call', id, call: { name: 'slotStats' } };
   if (call.name === 'remedy' && typeof call.id === 'number')
     return { kind: 'call', id, call: { name: 'remedy', id: call.id } };
-  const moving = movingCall(call);
-  return moving && { kind: 'call', id, call: moving };
+  const other = call.name === 'console' ? consoleCall(call) : movingCall(call);
+  return other && { kind: 'call', id, call: other };
+}
+
+function consoleCall({ action, node, line }: Record<string, unknown>): ConsoleCall | undefined {
+  const name = 'console';
+  if (action === 'replay' || action === 'cancel') return { name, action };
+  if (typeof node !== 'string') return undefined;
+  if (action === 'commands') return { name, action, node };
+  return action === 'run' && typeof line === 'string' ? { name, action, node, line } : undefined;
 }
 
 function movingCall(call: Record<string, unknown>): PageCall | undefined {
@@ -247,9 +272,12 @@ export type ToPage =
   | ({ readonly kind: 'timeline' } & TimelineChange)
   /** The migration this window is running, or how the last one ended. Both are undefined if there was none. */
   | ({ readonly kind: 'migration' } & MigrationStatus)
+  | ({ readonly kind: 'console' } & ConsoleNews)
   | ({ readonly kind: 'open' } & WantedView)
   /** Findings, worst first. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'findings'; readonly findings: readonly Finding[] }
+  /** What the findings could not take into account. */
+  | { readonly kind: 'notChecked'; readonly what: Text | undefined }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
   /** The outages of the last five minutes. Until the first of these messages arrives, the page shows none. */
@@ -262,7 +290,7 @@ export type ToPage =
   | { readonly kind: 'working'; readonly id: number }
   | { readonly kind: 'reply'; readonly id: number; readonly result: CallResult };
 
-/** Interval of `working` messages, ms. The page keeps waiting for a reply as long as they arrive. */
+/** Interval of `working` messages, ms. If they stop arriving, the page says that it is still waiting. */
 export const WORKING_MS = 10_000;
 
 export interface MigrationStatus {
@@ -346,6 +374,11 @@ export function parseToPage(raw: unknown): ToPage | undefined {
     (v.kind === 'findings' && Array.isArray(v.findings) && v.findings.every(isFinding)) ||
     (v.kind === 'programs' && areConnectedPrograms(v.programs)) ||
     (v.kind === 'outages' && Array.isArray(v.outages) && v.outages.every(Array.isArray)) ||
+    (v.kind === 'console' &&
+      isRecord(v.modes) &&
+      Array.isArray(v.entries) &&
+      v.entries.every(isConsoleEntry)) ||
+    v.kind === 'notChecked' ||
     v.kind === 'gone' ||
     v.kind === 'engine' ||
     (v.kind === 'working' && Number.isSafeInteger(v.id)) ||

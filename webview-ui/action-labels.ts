@@ -64,8 +64,8 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('End Exercise');
     case 'saveTopologyReport':
       return t('Save Report…');
-    case 'howBuilt':
-      return t('How This Was Built');
+    case 'startExercise':
+      return t('Next Exercise');
     case 'changeSettings':
       return t('Change Settings…');
     case 'startTraffic':

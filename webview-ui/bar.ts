@@ -9,6 +9,7 @@ import { isBeingWired } from '../src/domain/exercise/progress';
 import { repairableFindings } from '../src/domain/findings/rule';
 import type { TopologyAction } from '../src/protocol';
 import { actionLabel } from './action-labels';
+import { consoleToggle } from './console/console';
 import { iconButton, openMenu, textButton } from './controls';
 import { type Child, el, type VNode } from './elements';
 import { t } from './l10n';
@@ -81,7 +82,10 @@ export function bar(scene: Scene): VNode {
           disabled: isAway,
         }),
       isWired && can.has('verifiable') && quiet('copyConnectionCode', 'plug'),
-      iconButton('ellipsis', t('More actions'), openMenu, { key: 'menu', menu: menu(others) }),
+      !scene.drill && !scene.programs && consoleToggle(scene),
+      snapshot.origin === 'address'
+        ? quiet('copyDiagnosis', 'copy')
+        : iconButton('ellipsis', t('More actions'), openMenu, { key: 'menu', menu: menu(others) }),
     ),
   );
 }

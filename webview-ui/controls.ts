@@ -8,6 +8,8 @@ interface ButtonOptions {
   readonly kind?: 'primary' | 'second' | 'quiet' | 'small' | 'small quiet';
   readonly disabled?: boolean;
   readonly title?: string;
+  /** Set on a button that shows and hides something. */
+  readonly expanded?: boolean;
   /** Context passed to VS Code for the menu that the button opens. */
   readonly menu?: string;
 }
@@ -18,7 +20,7 @@ export function textButton(
   click: (event: MouseEvent) => void,
   options: ButtonOptions = {},
 ): VNode {
-  const { key = label, icon: name, kind = '', disabled = false, title = label, menu } = options;
+  const { key = label, icon: name, kind = '', disabled = false, title = label, menu, expanded } = options;
   return el(
     'button',
     {
@@ -26,6 +28,7 @@ export function textButton(
       class: `btn ${kind}`,
       type: 'button',
       title,
+      'aria-expanded': expanded === undefined ? undefined : String(expanded),
       ...enabled(disabled, click),
       'data-vscode-context': menu,
     },

@@ -23,3 +23,12 @@ export function recentTakeover(events: Events, now: number): TimelineEntry | und
   const latest = events.find(({ kind }) => kind === 'failover');
   return latest?.takeover && now - latest.at <= RECENT_MS ? latest : undefined;
 }
+
+/** Whether a change reports that an operation, started anywhere, has gone well and is the latest. */
+export const reportsSuccess = (events: Events, { changed }: TimelineChange): boolean => {
+  const latest = withChange(events, { changed, removed: [] }).find(({ kind }) => kind === 'operation');
+  if (!latest || !changed.includes(latest) || latest.severity === 'error' || latest.severity === 'warning')
+    return false;
+  // Steps are also added to entries long after they have ended.
+  return events.find(({ id }) => id === latest.id)?.what.key !== latest.what.key;
+};

@@ -1,28 +1,30 @@
 import { type CallResult, type PageCall, type ToHost, WORKING_MS } from '../src/protocol';
-import { t } from './l10n';
 
-/** How many reports of a call's progress may be missed in a row before the call fails. */
+/** How many reports of a call's progress may be missed in a row before the page says so. */
 const SILENCES = 3;
+
+export type OnSilence = (isSilent: boolean) => void;
 
 interface WaitingCall {
   readonly resolve: (result: CallResult) => void;
   readonly timer: ReturnType<typeof setInterval>;
+  readonly onSilence: OnSilence | undefined;
   silences: number;
 }
 
-/** Calls to the extension. Each of them gets a reply; if the extension falls silent, that is an error. */
+/** Calls to the extension. Silence is no failure: a stalled editor may still be doing the work. */
 export class Calls {
   private readonly waiting = new Map<number, WaitingCall>();
   private last = 0;
 
   constructor(private readonly post: (message: ToHost) => void) {}
 
-  ask(call: PageCall): Promise<CallResult> {
+  ask(call: PageCall, onSilence?: OnSilence): Promise<CallResult> {
     const id = ++this.last;
     return new Promise((resolve) => {
       // Counts missed reports instead of measuring time: after an hour of sleep, the machine has missed only one.
       const timer = setInterval(() => this.countSilence(id), WORKING_MS);
-      this.waiting.set(id, { resolve, timer, silences: 0 });
+      this.waiting.set(id, { resolve, timer, onSilence, silences: 0 });
       this.post({ kind: 'call', id, call });
     });
   }
@@ -30,10 +32,12 @@ export class Calls {
   /** The extension is still working on a call. */
   keepWaiting(id: number): void {
     const waiting = this.waiting.get(id);
-    if (waiting) waiting.silences = 0;
+    if (!waiting) return;
+    if (waiting.silences >= SILENCES) waiting.onSilence?.(false);
+    waiting.silences = 0;
   }
 
-  /** Resolves a call with the extension's reply; ignored if the call is unknown or has already failed. */
+  /** Resolves a call with the extension's reply; ignored if the call is unknown. */
   answer(id: number, result: CallResult): void {
     const waiting = this.waiting.get(id);
     if (!waiting) return;
@@ -44,8 +48,6 @@ export class Calls {
 
   private countSilence(id: number): void {
     const waiting = this.waiting.get(id);
-    if (!waiting || ++waiting.silences < SILENCES) return;
-    const seconds = (SILENCES * WORKING_MS) / 1000;
-    this.answer(id, { ok: false, message: t('The extension has not responded for {0} s.', seconds) });
+    if (waiting && ++waiting.silences === SILENCES) waiting.onSilence?.(true);
   }
 }

@@ -1,4 +1,5 @@
 import { formatBytes, shortId } from '../src/domain/format';
+import { hearsayOf } from '../src/domain/hearsay';
 import type { NodeSnapshot } from '../src/domain/snapshot';
 import { addressOf, lagBytes, observedRole } from '../src/domain/topology';
 import { copyButton } from './copy';
@@ -81,7 +82,8 @@ function columnsOf(scene: Scene): readonly Column[] {
     },
     value: (node: NodeSnapshot) => read(node) ?? -1,
   });
-  return [
+  const inContainers = snapshot.origin !== 'address';
+  const columns: (Column | false)[] = [
     { label: t('Node'), words: (node) => node.name },
     { label: t('Role'), words: (node) => roleWord(node, scene) },
     {
@@ -91,8 +93,11 @@ function columnsOf(scene: Scene): readonly Column[] {
     ...(snapshot.nodes.some(({ container }) => container?.machine !== undefined)
       ? [{ label: t('Machine'), words: ({ container }: NodeSnapshot) => container?.machine ?? NOTHING }]
       : []),
-    { label: t('Container address'), words: (node) => addressOf(node) ?? NOTHING },
     {
+      label: inContainers ? t('Container address') : t('Address'),
+      words: (node) => addressOf(node) ?? NOTHING,
+    },
+    inContainers && {
       label: t('Published port'),
       numeric: true,
       words: ({ container }) => container?.publishedPort?.toString() ?? NOTHING,
@@ -102,20 +107,21 @@ function columnsOf(scene: Scene): readonly Column[] {
     { label: t('Lag'), ...figure((node) => lagBytes(node, snapshot), formatBytes) },
     { label: t('Memory'), ...figure((node) => data(node)?.server.usedMemory, formatBytes) },
     { label: t('Server'), words: (node) => serverVersion(node) ?? NOTHING },
-    {
+    inContainers && {
       label: t('Container id'),
       words: ({ container }) => (!container ? NOTHING : shortId(container.id)),
     },
   ];
+  return columns.filter((column) => column !== false);
 }
 
 /** A node's role. If it is not responding, the role it was created with, provided that this extension created it. */
 export function roleWord(node: NodeSnapshot, { snapshot }: Pick<Scene, 'snapshot'>): string {
-  const role = observedRole(node);
+  const role = observedRole(node) ?? hearsayOf(node, snapshot)?.role;
   if (role === 'master') return t('master');
   if (role === 'replica') return t('replica');
   if (role === 'sentinel') return t('sentinel');
-  if (snapshot.origin === 'discovered') return t('unknown');
+  if (snapshot.origin !== 'created') return t('unknown');
   if (node.intended === 'sentinel') return t('created as sentinel');
   return node.intended === 'master' ? t('created as master') : t('created as replica');
 }

@@ -1,15 +1,18 @@
 import './page.css';
-import { isBeingWired } from '../src/domain/exercise/progress';
+import type { NodeSnapshot } from '../src/domain/snapshot';
 import type { ToHost } from '../src/protocol';
 import { parseToPage, type ToPage } from '../src/protocol';
 import { adoptStyle } from './adopt-style';
 import { bar } from './bar';
+import { announceProgress } from './console/announce';
+import { consolePane, focusConsole } from './console/console';
+import { ConsoleModel } from './console/model';
 import { textButton } from './controls';
 import { deck } from './deck';
 import { diagram } from './diagram/diagram';
-import { documents } from './documents';
 import { drillReport } from './drill-report';
 import { type Child, el } from './elements';
+import { reportsSuccess } from './events';
 import { onFirstPaint } from './first-paint';
 import { t, useTranslations } from './l10n';
 import { onMeasured } from './measure';
@@ -19,23 +22,23 @@ import { closeForm, type FormDraft, openDraft, openForm, reopenForm } from './mi
 import { broken, gone, loading } from './notices';
 import { patch } from './patch';
 import { connectedPrograms, programsReport } from './programs';
-import { pulse } from './pulse';
+import { hasTraffic, pulse } from './pulse';
 import { unfold } from './rail/activity';
 import { rail } from './rail/rail';
 import { whyBroken, whyRefused } from './refusal';
 import { makeScene, type PageActions } from './scene';
 import { onThemeChange } from './slots/tints';
+import { moveTo } from './slots/view';
+import { stageActions } from './stage-actions';
 import { LOADING, type PageState, receive } from './state';
 import { registerToolkit } from './toolkit';
 import { ACTIVITY, readView, type ViewState } from './view-state';
 import { RunningActions } from './work';
 
 /** State that VS Code keeps when the window is reloaded. The extension restores the panel by its `topologyId`. */
-interface Kept {
+interface Kept extends Omit<ViewState, 'rail'> {
   readonly topologyId: string;
   readonly selected: string | undefined;
-  readonly asTable: boolean;
-  readonly drill: number | undefined;
   readonly form: FormDraft | undefined;
 }
 declare function acquireVsCodeApi(): {
@@ -48,7 +51,15 @@ const LATE_MS = 10_000;
 const host = acquireVsCodeApi();
 const root = document.getElementById('page') as HTMLElement;
 const calls = new Calls((message) => host.postMessage(message));
-const work = new RunningActions((call) => calls.ask(call), render);
+const work = new RunningActions((call, onSilence) => calls.ask(call, onSilence), render);
+const typed = new ConsoleModel(
+  (call) => calls.ask(call),
+  render,
+  (entry, before) => {
+    announceProgress(entry, before);
+    if (entry.path?.slot !== undefined) moveTo(entry.path.slot);
+  },
+);
 let state: PageState = LOADING;
 let late = false;
 let lateness: ReturnType<typeof setTimeout> | undefined;
@@ -59,7 +70,29 @@ const act: PageActions = {
   show(rail) {
     // Showing something else in the rail closes the form.
     if (openDraft()) closeForm(() => {});
-    change({ ...view, rail });
+    const node =
+      rail.kind === 'node' ? nodes().find(({ id, container }) => id === rail.id && container) : undefined;
+    change({ ...view, rail, consoleNode: node?.id ?? view.consoleNode });
+    if (node) focusConsole();
+  },
+  showConsole(isConsoleOpen) {
+    change({ ...view, isConsoleOpen, drill: undefined });
+    if (isConsoleOpen) focusConsole();
+    else root.querySelector<HTMLElement>('.bar [aria-expanded]')?.focus();
+  },
+  typeOn(id) {
+    change({ ...view, consoleNode: id, rail: view.rail.kind === 'node' ? { kind: 'node', id } : view.rail });
+  },
+  prepare(nodeName, line) {
+    const node = nodes().find(({ name }) => name === nodeName);
+    if (!node) return;
+    typed.edit(line);
+    act.typeOn(node.id);
+    act.showConsole(true);
+  },
+  toTerminal(nodeName, line) {
+    const node = nodes().find(({ name }) => name === nodeName);
+    if (node) act.call({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
   },
   showDrill(at) {
     if (openDraft()) closeForm(() => {});
@@ -84,6 +117,8 @@ const act: PageActions = {
   },
 };
 
+const nodes = (): readonly NodeSnapshot[] => (state.kind === 'shown' ? state.snapshot.nodes : []);
+
 function change(next: ViewState): void {
   view = next;
   keep();
@@ -93,8 +128,8 @@ function change(next: ViewState): void {
 function keep(): void {
   if (state.kind !== 'shown') return;
   const selected = view.rail.kind === 'node' ? view.rail.id : undefined;
-  const { asTable, drill } = view;
-  host.setState({ topologyId: state.snapshot.id, selected, asTable, drill, form: openDraft() });
+  const { rail: _, ...rest } = view;
+  host.setState({ topologyId: state.snapshot.id, selected, ...rest, form: openDraft() });
 }
 
 /** Requests all data again; the page is rebuilt from the reply. */
@@ -123,7 +158,10 @@ function onMessage(message: ToPage): void {
     if ('drill' in message) act.showDrill(message.drill);
     else openForm(message.form, message.node);
   }
+  if (message.kind === 'console') typed.receive(message);
   if (message.kind === 'hydrate') useTranslations(message.translations);
+  if (message.kind === 'timeline' && state.kind === 'shown' && reportsSuccess(state.events, message))
+    work.forgetFailures();
   const next = receive(state, message);
   if (!next) {
     hydrate();
@@ -139,7 +177,9 @@ function onMessage(message: ToPage): void {
 function content(): readonly Child[] {
   if (state.kind === 'loading') return [loading(late, state.trouble, hydrate)];
   if (state.kind === 'gone') return [gone(state.name)];
-  const scene = makeScene(state, view, (whose) => work.of(whose), act);
+  const scene = makeScene(state, view, typed, (whose) => work.of(whose), act);
+  // The console keeps its node when the roles, and so the order, change.
+  if (scene.consoleNode) view = { ...view, consoleNode: scene.consoleNode.id };
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
   if (scene.drill && !openDraft())
     return [el('div', { key: 'sheet', class: 'sheet' }, bar(scene), drillReport(scene.drill, scene))];
@@ -148,7 +188,10 @@ function content(): readonly Child[] {
   return [
     el(
       'div',
-      { key: 'sheet', class: `sheet${scene.trouble ? ' stale' : ''}` },
+      {
+        key: 'sheet',
+        class: `sheet${scene.trouble ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
+      },
       el(
         'div',
         { key: 'skip', class: 'skip' },
@@ -162,13 +205,14 @@ function content(): readonly Child[] {
         el(
           'div',
           { key: 'stage', class: 'stage' },
-          !isBeingWired(scene.snapshot) && pulse(scene),
           diagram(scene),
-          documents(scene),
+          stageActions(scene),
+          hasTraffic(scene) && pulse(scene),
           connectedPrograms(scene),
         ),
         rail(scene),
       ),
+      consolePane(scene),
     ),
   ];
 }

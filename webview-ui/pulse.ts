@@ -8,7 +8,6 @@ import { clock, duration, localize, number, t } from './l10n';
 import { memo, memoEach } from './memo';
 import { nodesOf, type Scene } from './scene';
 import { OWNERS } from './slots/tints';
-import { trafficControls } from './traffic';
 
 /**
  * Time span of the chart, ms: usually as long as the extension's history. During an outage, the last half minute is
@@ -34,6 +33,20 @@ interface Layer {
   readonly values: Series;
 }
 
+/** Whether programs have used the topology in the last five minutes. A few typed commands are not worth a chart. */
+export const hasTraffic = (scene: Scene): boolean => isUsed(layersOf(scene, USUAL_MS));
+
+/** So many points in a row count as traffic, however low they are. */
+const STEADY = 5;
+
+const isUsed = memo((layers: readonly Layer[]): boolean => {
+  let run = 0;
+  return (stack(layers).at(-1)?.top ?? []).some((total) => {
+    run = total > 0 ? run + 1 : 0;
+    return total > IDLE || run >= STEADY;
+  });
+});
+
 /** Traffic over the last minutes, with one layer per shard and marks for events. */
 export function pulse(scene: Scene): VNode {
   const { outage } = scene;
@@ -46,7 +59,6 @@ export function pulse(scene: Scene): VNode {
       'pulse-title',
       t('Commands per second'),
       peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', number(peak))),
-      ...trafficControls(scene),
     ),
     el(
       'div',

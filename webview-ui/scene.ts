@@ -7,9 +7,10 @@ import type { ProgramsReport } from '../src/domain/programs/program-impact';
 import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
-import { type Shard, type TopologyStructure, topologyStructure } from '../src/domain/topology';
+import { hasContainer, type Shard, type TopologyStructure, topologyStructure } from '../src/domain/topology';
 import { diagnosedHealth } from '../src/domain/topology-health';
 import type { CallResult, CommandCall, MigrationCall, MigrationStatus, QueryCall } from '../src/protocol';
+import type { ConsoleModel } from './console/model';
 import type { Events } from './events';
 import type { LagHistory } from './history';
 import type { PageState } from './state';
@@ -40,6 +41,7 @@ export interface Scene {
   readonly migration: MigrationStatus;
   /** Worst first. */
   readonly findings: readonly Finding[];
+  readonly notChecked?: Text | undefined;
   /** The user's programs, including those that a failure has driven away. */
   readonly connected: readonly ConnectedProgram[];
   readonly rail: RailView;
@@ -52,6 +54,10 @@ export interface Scene {
   readonly selected: NodeSnapshot | undefined;
   /** The running or failed action of a node, of the topology or of reports. */
   readonly runningAction: RunningActions['of'];
+  readonly hasConsole: boolean;
+  readonly console: ConsoleModel;
+  /** The node that the console sends to; undefined while it is folded away. */
+  readonly consoleNode: NodeSnapshot | undefined;
   readonly act: PageActions;
 }
 
@@ -63,6 +69,12 @@ export interface PageActions {
   readonly showTable: (asTable: boolean) => void;
   /** Shows the report of the drill or event that began at this time, or the diagram if undefined. */
   readonly showDrill: (at: number | undefined) => void;
+  readonly showConsole: (isOpen: boolean) => void;
+  /** Chooses the console's node. */
+  readonly typeOn: (nodeId: string) => void;
+  /** Puts a line into the console without running it. */
+  readonly prepare: (nodeName: string, line: string) => void;
+  readonly toTerminal: (nodeName: string, line?: string) => void;
   readonly call: (call: CommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
   readonly ask: (question: QueryCall | MigrationCall) => Promise<CallResult>;
@@ -74,7 +86,8 @@ type Shown = Extract<PageState, { kind: 'shown' }>;
 
 export function makeScene(
   shown: Shown,
-  { rail, asTable, drill }: ViewState,
+  { rail, asTable, drill, isConsoleOpen, consoleNode }: ViewState,
+  model: ConsoleModel,
   runningAction: Scene['runningAction'],
   act: PageActions,
 ): Scene {
@@ -83,8 +96,14 @@ export function makeScene(
   const outage = outageOf(snapshot);
   const health = new Map(snapshot.nodes.map((n) => [n.id, healthDuring(outage, n, snapshot)]));
   const selected = rail.kind === 'node' ? snapshot.nodes.find((n) => n.id === rail.id) : undefined;
+  const hasConsole = snapshot.origin !== 'address' && snapshot.state === 'complete';
+  const choices =
+    hasConsole && (isConsoleOpen ?? snapshot.exercise) ? inOrder(structure).filter(hasContainer) : [];
   return {
     ...shown,
+    hasConsole,
+    console: model,
+    consoleNode: choices.find(({ id }) => id === consoleNode) ?? choices[0],
     structure,
     health: diagnosedHealth(snapshot, findings),
     healthOf: (node) => health.get(node.id) ?? nodeHealth(node, snapshot),

@@ -27,6 +27,7 @@ export type PageState =
       readonly events: Events;
       readonly migration: MigrationStatus;
       readonly findings: readonly Finding[];
+      readonly notChecked?: Text | undefined;
       readonly connected: readonly ConnectedProgram[];
     }
   | { readonly kind: 'gone'; readonly name: string };
@@ -74,6 +75,8 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
     }
     case 'findings':
       return state.kind === 'shown' ? { ...state, findings: message.findings } : state;
+    case 'notChecked':
+      return state.kind === 'shown' ? { ...state, notChecked: message.what } : state;
     case 'programs':
       return state.kind === 'shown' ? { ...state, connected: message.programs } : state;
     case 'outages':
@@ -82,6 +85,7 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
       return { kind: 'gone', name: state.kind === 'shown' ? state.snapshot.name : '' };
     case 'engine':
       return state.kind === 'gone' ? state : { ...state, trouble: message.trouble };
+    case 'console':
     case 'open':
     case 'working':
     case 'reply':

@@ -13,6 +13,10 @@ export interface ViewState {
   readonly asTable: boolean;
   /** The drill whose report replaces the diagram, identified by the time its fault began. */
   readonly drill: number | undefined;
+  /** Undefined until the user has chosen: the console is then open only in an exercise. */
+  readonly isConsoleOpen?: boolean | undefined;
+  /** The id of the node that the console sends to. */
+  readonly consoleNode?: string | undefined;
 }
 
 /**
@@ -22,10 +26,12 @@ export interface ViewState {
 export function readView(kept: unknown, prefersTable: boolean): ViewState {
   if (typeof kept !== 'object' || kept === null)
     return { rail: ACTIVITY, asTable: prefersTable, drill: undefined };
-  const { selected, asTable, drill } = kept as { selected?: unknown; asTable?: unknown; drill?: unknown };
+  const { selected, asTable, drill, isConsoleOpen, consoleNode } = kept as Record<string, unknown>;
   return {
     rail: typeof selected === 'string' ? { kind: 'node', id: selected } : ACTIVITY,
     asTable: asTable === true,
     drill: typeof drill === 'number' ? drill : undefined,
+    isConsoleOpen: typeof isConsoleOpen === 'boolean' ? isConsoleOpen : undefined,
+    consoleNode: typeof consoleNode === 'string' ? consoleNode : undefined,
   };
 }

@@ -1,12 +1,14 @@
 import type { CallResult, CommandCall, PageCall } from '../src/protocol';
+import type { OnSilence } from './messages';
 
 /** The latest action on a node, the topology or a report, while it is running or if it failed. */
 export type RunningAction =
-  | { readonly kind: 'running'; readonly action: CommandCall['action'] }
+  | { readonly kind: 'running'; readonly action: CommandCall['action']; readonly isSilent?: boolean }
   | {
       readonly kind: 'failed';
       readonly action: CommandCall['action'];
       readonly message: string;
+      readonly close: () => void;
       readonly remedies: readonly { readonly title: string; readonly run: () => void }[];
     };
 
@@ -17,18 +19,20 @@ const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
   'copyAddress',
   'openCli',
   'showLogs',
-  'howBuilt',
   'startTraffic',
   'chooseTraffic',
   'removeTraffic',
 ]);
+
+/** How long a failure is shown at most, ms. Its notification and the log keep it. */
+const FAILURE_MS = 120_000;
 
 /** Tracks one action for each node, one for the topology and one for reports. */
 export class RunningActions {
   private readonly actions = new Map<string, RunningAction>();
 
   constructor(
-    private readonly ask: (call: PageCall) => Promise<CallResult>,
+    private readonly ask: (call: PageCall, onSilence?: OnSilence) => Promise<CallResult>,
     private readonly changed: () => void,
   ) {}
 
@@ -43,16 +47,33 @@ export class RunningActions {
     if (!isFree && !UNLOCKED.has(call.action)) return;
     if (isFree) this.actions.set(key, { kind: 'running', action: call.action });
     this.changed();
-    const result = await this.ask(call);
+    const result = await this.ask(call, (isSilent) => {
+      if (isFree) this.actions.set(key, { kind: 'running', action: call.action, isSilent });
+      this.changed();
+    });
     if (!result.ok) {
       const remedies = (result.remedies ?? []).map(({ id, title }) => ({
         title,
         run: () => this.remedy(key, id),
       }));
       const message = String(result.message);
-      this.actions.set(key, { kind: 'failed', action: call.action, message, remedies });
-    } else if (isFree) this.actions.delete(key);
+      const close = (): void => {
+        if (this.actions.get(key) === failed) this.actions.delete(key);
+        this.changed();
+      };
+      const failed: RunningAction = { kind: 'failed', action: call.action, message, remedies, close };
+      this.actions.set(key, failed);
+      setTimeout(close, FAILURE_MS);
+    } else {
+      if (isFree) this.actions.delete(key);
+      this.forgetFailures();
+    }
     this.changed();
+  }
+
+  /** Call when something has succeeded, here or elsewhere. */
+  forgetFailures(): void {
+    for (const [key, { kind }] of this.actions) if (kind === 'failed') this.actions.delete(key);
   }
 
   /** Runs a remedy of a failed action, which is then no longer shown. */

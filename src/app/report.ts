@@ -1,11 +1,11 @@
 import pLimit from 'p-limit';
 import { readLogTail } from '../docker/logs';
+import { directivesIn } from '../domain/config/directives';
 import { specToRepeat } from '../domain/current-spec';
 import { type Wiring, wiringOf } from '../domain/explain/wiring';
 import { type SentinelSettings, sentinelSettings } from '../domain/export/blueprint';
 import { Failure, throwIfCancelled } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
-import { configWords } from '../domain/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { MOST_ENTRIES } from '../domain/timeline/timeline';
@@ -84,7 +84,7 @@ async function readWiring(
 function savedSettings(nodes: readonly ReadNode[], planned: SentinelSettings): SentinelSettings {
   const { masterName } = planned;
   for (const { file } of nodes) {
-    const lines = (file?.content ?? '').split('\n').map(configWords);
+    const lines = directivesIn(file?.content ?? '');
     const own = lines.filter(([first, , name]) => first === 'sentinel' && name === masterName);
     const values = new Map(own.map((words) => [words[1], Number(words.at(-1))]));
     const quorum = values.get('monitor');

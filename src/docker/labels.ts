@@ -63,6 +63,10 @@ export const LABEL = {
   applied: `${PREFIX}applied`,
   /** On the volume that records the progress of an exercise (monitor/exercise-volumes.ts). */
   exercise: `${PREFIX}exercise`,
+  /** On the volume that keeps the commands of an exercise: the compressed entries (monitor/exercise-transcripts.ts). */
+  transcript: `${PREFIX}transcript`,
+  /** On the volume that offers an unused topology to the next run (reuse-offers.ts). */
+  reusable: `${PREFIX}reusable`,
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */
   drill: `${PREFIX}drill`,
   /**

@@ -78,10 +78,12 @@ export function maskSecrets(text: string): string {
  * script, as after `sh -c`.
  */
 export function maskCommand(args: readonly string[]): string {
-  return maskWords(
-    args,
-    (arg) => maskAssigned(arg) ?? (/\s/.test(arg) ? maskSecrets(arg) : maskWord(arg)),
-  ).join(' ');
+  return maskArguments(args).join(' ');
+}
+
+/** The same, argument by argument. */
+export function maskArguments(args: readonly string[]): string[] {
+  return maskWords(args, (arg) => maskAssigned(arg) ?? (/\s/.test(arg) ? maskSecrets(arg) : maskWord(arg)));
 }
 
 /**

@@ -2,12 +2,12 @@ import type { ContainerRow } from '../docker/container-row';
 import type { Engine } from '../docker/engine';
 import { LABEL, writeTopologyLabels } from '../docker/labels';
 import { createVolume, listTopologyVolumes } from '../docker/volumes';
-import { STEPS } from '../domain/exercise/progress';
+import { EXERCISE_ORDER, STEPS } from '../domain/exercise/progress';
 import { errorMessage } from '../domain/failure';
-import type { Log } from '../domain/log';
-import type { TopologySnapshot } from '../domain/snapshot';
+import type { ExerciseProgress, TopologySnapshot } from '../domain/snapshot';
 import type { Shape } from '../domain/spec';
 import type { ExerciseRecord, Store } from './store';
+import { flushTranscripts, type Monitor } from './transcript';
 
 /**
  * Records progress in the label of an empty volume, which is removed with the topology. Labels cannot change, so each
@@ -49,24 +49,54 @@ export async function readExercises(
   }
 }
 
-/** Writes the steps that are ticked in this process to the engine. */
+export interface Exercise {
+  readonly topology: TopologySnapshot;
+  readonly progress: ExerciseProgress;
+}
+
+/** How far each exercise has got, or had got when it was ended. @throws Failure */
+export async function listExercises(engine: Engine, store: Store): Promise<Exercise[]> {
+  const found = new Map<string, Exercise>();
+  for (const { labels } of await listTopologyVolumes(engine)) {
+    const [topology, progress] = [
+      store.get(labels[LABEL.topology] ?? ''),
+      parseRecord(labels[LABEL.exercise]),
+    ];
+    if (
+      topology &&
+      typeof progress === 'object' &&
+      progress.done > (found.get(topology.id)?.progress.done ?? -1)
+    )
+      found.set(topology.id, { topology, progress });
+  }
+  return EXERCISE_ORDER.flatMap((shape) =>
+    [...found.values()].filter(({ progress }) => progress.shape === shape),
+  );
+}
+
+/** Writes the steps that are ticked in this process to the engine, with the replies that show why. */
 export class ExerciseVolumes {
+  readonly #monitor: Monitor;
   #writing: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
-  constructor(monitor: { readonly store: Store; readonly log: Log; connect(): Promise<Engine> }) {
+  constructor(monitor: Monitor) {
+    this.#monitor = monitor;
     this.dispose = monitor.store.onStepDone((id) => {
+      const topology = monitor.store.get(id);
       this.#writing = this.#writing
         .then(async () => {
-          const topology = monitor.store.get(id);
-          if (topology?.exercise) await writeExercise(await monitor.connect(), topology, topology.exercise);
+          if (!topology?.exercise || !monitor.store.get(id)) return;
+          await writeExercise(await monitor.connect(), topology, topology.exercise);
+          await (await import('./exercise-checks')).recordChecks(monitor, topology);
         })
         .catch((error: unknown) => monitor.log.warn(`progress of an exercise: ${errorMessage(error)}`));
     });
   }
 
   /** Resolves when everything is written. */
-  flush(): Promise<void> {
-    return this.#writing;
+  async flush(): Promise<void> {
+    await this.#writing;
+    await flushTranscripts(this.#monitor);
   }
 }

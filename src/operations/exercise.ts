@@ -1,12 +1,14 @@
+import { joinWords } from '../domain/console/command-line';
 import { planStep, type StepAction } from '../domain/exercise/plan-step';
 import { awaitedNodes, currentStep, type StepId } from '../domain/exercise/progress';
 import { refuseLoss } from '../domain/loss';
 import { nodeHealth } from '../domain/node-health';
 import type { OperationContext } from '../domain/operation-context';
 import { lossByFollowing } from '../domain/repair/discarded-data';
-import type { TopologySnapshot } from '../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { render, type Text, text } from '../domain/text';
 import type { EngineMonitor } from '../monitor/engine-monitor';
+import { transcriptOf } from '../monitor/transcript';
 import { startNodes, stopNodes } from './lifecycle';
 import { explained } from './node-handle';
 import { NotYet, waitUntil } from './wait';
@@ -39,7 +41,7 @@ export async function performStep(
         lossesOf(actions, topology),
         text('Write the keys that you need to the master first.'),
       );
-      await perform(monitor, actions, operation);
+      await perform(monitor, topology, actions, operation);
       for (const action of actions) performed.add(keyOf(action));
       const states = awaitedNodes(step, topology).map(
         (node) => `${node.name}: ${render(nodeHealth(node, topology).sentence)}`,
@@ -64,11 +66,24 @@ const lossesOf = (actions: readonly StepAction[], topology: TopologySnapshot): T
 
 async function perform(
   monitor: EngineMonitor,
+  topology: TopologySnapshot,
   actions: readonly StepAction[],
   operation: OperationContext,
 ): Promise<void> {
-  const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node.id);
-  if (stopped.length > 0) await startNodes(monitor, stopped, operation);
+  const step = topology.exercise?.done;
+  const record = (node: string, line: string, ...reply: string[]): void => {
+    transcriptOf(monitor, topology.id).add({ by: 'lab', step, node, line, reply, state: 'done' });
+  };
+  const recordDocker = (verb: string, { container, name }: NodeSnapshot): void =>
+    record('', `docker ${verb} ${container?.name ?? name}`);
+  const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
+  if (stopped.length > 0)
+    await startNodes(
+      monitor,
+      stopped.map(({ id }) => id),
+      operation,
+    );
+  for (const node of stopped) recordDocker('start', node);
   for (const action of actions) {
     if (action.kind !== 'command') continue;
     const { node, command } = action;
@@ -77,8 +92,15 @@ async function perform(
     operation.step(what);
     try {
       // SHUTDOWN has no reply that would tell success from a broken connection.
-      if (command[0] === 'SHUTDOWN') await stopNodes(monitor, [node.id], operation);
-      else await (await monitor.connectionTo(node.id)).run(command);
+      if (command[0] === 'SHUTDOWN') {
+        await stopNodes(monitor, [node.id], operation);
+        recordDocker('stop', node);
+      } else
+        record(
+          node.name,
+          joinWords(command),
+          String(await (await monitor.connectionTo(node.id)).run(command)),
+        );
     } catch (error) {
       throw explained(what, error);
     }

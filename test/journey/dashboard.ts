@@ -18,9 +18,7 @@ export class Dashboard {
   /** The dashboard that is already open or about to open. */
   static async shown(workbench: Workbench, name: string): Promise<Dashboard> {
     await workbench.page.getByRole('tab', { name, exact: true }).waitFor();
-    const dashboard = new Dashboard(await workbench.webview('header h1'));
-    await dashboard.frame.locator('h1', { hasText: name }).waitFor();
-    return dashboard;
+    return new Dashboard(await workbench.webview(`header h1:text-is(${JSON.stringify(name)})`));
   }
 
   /** The deck, selected by the health that its sentence expresses. */

@@ -1,87 +1,9 @@
-import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
-import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { observedRole } from '../../src/domain/topology';
-import { Dashboard } from './dashboard';
-import { journey, type Traveller } from './journey';
-import { readableTerminal, seeTerminal } from './text';
+import { journey } from './journey';
+import { Learner, settings } from './learner';
+import { seeTerminal } from './text';
 import { rowsOf, seeRow } from './tree';
-
-const settings = { ...readableTerminal, 'redisTopologyLab.defaultImage': 'redis:8.0' };
-
-/** Someone who works through an exercise in the dashboard and its terminals. */
-class Learner {
-  private constructor(
-    private readonly me: Traveller,
-    readonly name: string,
-    private readonly nodes: readonly NodeSnapshot[],
-    public dashboard: Dashboard,
-  ) {}
-
-  static async start(me: Traveller, exercise: RegExp): Promise<Learner> {
-    const { workbench, ground } = me;
-    let name = 'learn';
-    for (let n = 2; await ground.has(name); n++) name = `learn${n}`;
-    await ground.claim(name);
-    await workbench.runCommand('Redis Topologies: Start Exercise…');
-    await workbench.quickInput.choose(exercise);
-    const dashboard = await Dashboard.shown(workbench, name);
-    await seeRow(workbench, name, 'Exercise, step 1');
-    return new Learner(me, name, (await ground.look(name)).nodes, dashboard);
-  }
-
-  node(index: number): NodeSnapshot {
-    const node = this.nodes[index];
-    if (!node) throw new Error(`no node ${index}`);
-    return node;
-  }
-
-  part(selector: string, says = ''): Locator {
-    return this.dashboard.frame.locator(`.exercise ${selector}`).filter({ hasText: says });
-  }
-
-  /** Reads a node's address from the step, in the form that commands take. */
-  async address(index: number): Promise<string> {
-    return String(
-      await this.part('.terminals li', this.node(index).name).locator('.mono').textContent(),
-    ).replace(':', ' ');
-  }
-
-  async type(index: number, ...lines: string[]): Promise<void> {
-    const { workbench } = this.me;
-    const { name, port } = this.node(index);
-    await this.part('button', name).click();
-    await seeTerminal(workbench, `127.0.0.1:${port}>`);
-    await workbench.terminal().click();
-    for (const line of lines) await this.typeMore(line);
-  }
-
-  /** Types into the terminal that has the focus. */
-  async typeMore(line: string): Promise<void> {
-    const { workbench } = this.me;
-    // redis-cli discards what is typed before its prompt.
-    const rows = workbench.terminal().locator('.xterm-rows');
-    await expect.poll(() => rows.textContent(), { timeout: 30_000 }).toMatch(/\d>\s*$/);
-    await workbench.page.keyboard.insertText(line);
-    await expect.poll(() => rows.textContent(), { timeout: 30_000 }).not.toMatch(/\d>\s*$/);
-    await workbench.page.keyboard.press('Enter');
-  }
-
-  reach(step: string): Promise<void> {
-    return this.part('[aria-current] .goal', step).waitFor();
-  }
-
-  async seeMistake(words: string): Promise<void> {
-    await this.part('.mistake', words).waitFor();
-    await this.me.picture('mistake');
-  }
-
-  async finish(): Promise<void> {
-    await this.part('button', 'Save Report…').waitFor();
-    await seeRow(this.me.workbench, this.name, 'healthy');
-    await this.me.picture('finished');
-  }
-}
 
 journey(
   'the replication exercise, with 127.0.0.1 as the master’s address',
@@ -100,10 +22,26 @@ journey(
     await learner.type(0, 'SET course redis');
     await learner.finish();
     expect(await me.ground.run(learner.node(2), 'GET', 'course')).toBe('redis');
+
+    await learner.typeMore('SUBSCRIBE news');
+    await learner.said('needs a terminal').getByRole('button', { name: 'Send to Terminal' }).click();
+    await seeTerminal(workbench, 'SUBSCRIBE news');
+    const flushing = learner.type(0, 'FLUSHALL');
+    await workbench.answerDialog('FLUSHALL', 'Cancel');
+    await flushing;
+    expect(await me.ground.run(learner.node(0), 'GET', 'course')).toBe('redis');
+
+    const next = await Learner.after(me, () => learner.part('button', 'Next Exercise').click());
+    await next.part('button', 'Do It for Me').click();
+    await next.reach('Monitor the master');
+    await workbench.page.getByRole('tab', { name: learner.name, exact: true }).click();
+    await learner.findDashboard();
     await learner.part('button', 'Save Report…').click();
-    await workbench.quickInput.step(/Report/);
+    await workbench.quickInput.row(`${next.name} · 1/6`).waitFor();
     await workbench.quickInput.accept();
-    await workbench.statusBarItem(/Saved .*-report\.md/).waitFor();
+    const report = await learner.saveReport();
+    expect(report).toContain(`${learner.node(0).name}> SET course redis\n    OK`);
+    expect(report).toMatch(/## Replication.*second replica \(with Do It for Me\).*## Sentinel.*is not done/s);
   },
   { settings },
 );
@@ -137,7 +75,8 @@ journey(
       workbench.runCommand('Developer: Reload Window'),
     ]);
     await workbench.openContainer('Redis Topologies');
-    learner.dashboard = await Dashboard.shown(workbench, learner.name);
+    await learner.findDashboard();
+    await learner.said('SHUTDOWN').waitFor();
     await learner.reach('Bring the old master back');
     await learner.dashboard.button(`Start ${learner.node(0).name}`).click();
     await learner.reach('Verify the new master');
@@ -179,7 +118,7 @@ journey(
     await learner.typeMore('CLUSTER ADDSLOTS 10921 10922');
     await learner.reach('Verify that keys are spread');
     for (const key of ['a', 'b', 'c']) await learner.typeMore(`SET ${key} 1`);
-    await seeTerminal(workbench, 'Redirected');
+    await learner.said('Redirected').waitFor();
     await learner.finish();
     await learner.dashboard.inRail('End Exercise').click();
     await learner.part('h2').waitFor({ state: 'detached' });

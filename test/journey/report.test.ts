@@ -16,7 +16,7 @@ redis.acl('WHOAMI').then((user) => console.log('logged in as', user)).finally(()
 `;
 
 journey(
-  'with TLS and users: see how it was built, save a report, and connect from a terminal',
+  'with TLS and users: save a report on how it was built, and connect from a terminal',
   'report',
   async ({ workbench, ground, editor, picture }) => {
     const { page, quickInput } = workbench;
@@ -25,13 +25,6 @@ journey(
     if (!master || !replica) throw new Error('no two nodes');
     await seeRow(workbench, name, 'healthy');
     expect(await page.locator('.part.sidebar .title-label').textContent()).not.toMatch(/unix:/i);
-
-    await rowOf(workbench, name).hover();
-    await rowOf(workbench, name).getByRole('button', { name: 'How This Was Built' }).click();
-    const built = await renderedDocument(workbench, `REPLICAOF ${master.container?.ip} ${master.port}`);
-    await picture('1-built');
-    await built.getByRole('row', { name: /tls-replication yes.*use TLS/ }).scrollIntoViewIfNeeded();
-    await picture('2-configuration');
 
     const dashboard = await Dashboard.open(workbench, name);
     // There is only one replica, so no list comes first.
@@ -44,6 +37,11 @@ journey(
     await quickInput.accept();
     const report = await renderedDocument(workbench, 'checks passed');
     await report.getByText(`${replica.name} is now master;`).first().scrollIntoViewIfNeeded();
+    await report.getByText(`REPLICAOF ${replica.container?.ip} ${replica.port}`).first().waitFor();
+    await report
+      .getByRole('row', { name: /tls-replication yes.*use TLS/ })
+      .first()
+      .waitFor();
     await picture('3-report');
     const file = join(editor.server.profile.workspaceDir, `${name}-report.md`);
     expect(readFileSync(file, 'utf8')).toContain(`${master.name}> INFO replication`);

@@ -29,7 +29,7 @@ test('a burst is named but does not set the scale; traffic that stays high does'
 
 test('an outage stays hatched at its time after recovery', async () => {
   const o = await open();
-  await o.show(replication());
+  await o.show(replication(), {}, { history: traffic(() => 200) });
   await o.send({ kind: 'outages', outages: [[NOW - 150_000, NOW - 120_000]] });
   const gap = pulse(o).getByRole('img', { name: 'Outage of about 30 s' });
   expect(await gap.evaluate(({ style }) => [style.left, style.right])).toEqual(['50%', '40%']);
@@ -49,10 +49,19 @@ test('a kill, a failover, a migration and a backup have different pins', async (
       topic,
     }),
   );
-  await o.show(replication(), {}, { timeline: [failover, ...operations] });
+  await o.show(replication(), {}, { history: traffic(() => 200), timeline: [failover, ...operations] });
   const drawn = await pulse(o)
     .locator('.pin path')
     .evaluateAll((all) => all.map((path) => path.getAttribute('d')));
   expect(new Set(drawn).size).toBe(4);
+  await o.close();
+});
+
+test('the chart is below the diagram, and only there with traffic', { tags: ['all'] }, async () => {
+  const o = await open();
+  await o.show(replication(), {}, { history: traffic((s) => (s % 20 === 0 ? 2 : 0)) });
+  expect(await pulse(o).count()).toBe(0);
+  await o.show(replication(), {}, { history: traffic(() => 1) });
+  expect(await o.page.locator('.shape ~ .pulse').count()).toBe(1);
   await o.close();
 });

@@ -260,7 +260,7 @@ test.each([
   await o.close();
 });
 
-test('the page waits for a command as long as the extension works on it, and gives up on one that is silent', async () => {
+test('the page waits for a command as long as the extension works on it, and calls silence no failure', async () => {
   const o = await open({ clock: true });
   await o.show(replication());
   await node(o, 'cache-6379').click();
@@ -274,10 +274,9 @@ test('the page waits for a command as long as the extension works on it, and giv
   await o.page.clock.fastForward(3_600_000);
   await expect.poll(() => status(o).textContent()).toContain('Stop: in progress');
   await o.page.clock.runFor(30_000);
-  await expect
-    .poll(() => status(o).textContent())
-    .toContain('Stop failed: The extension has not responded for 30 s.');
+  await expect.poll(() => status(o).textContent()).toContain('Stop: still waiting');
   await o.send({ kind: 'reply', id: 1, result: { ok: true } });
+  expect(await o.page.locator('.running').textContent()).toBe('');
   expect(await o.offences()).toEqual([]);
   await o.close();
 });
@@ -326,5 +325,31 @@ test('what happened to a node stands beneath its facts', async () => {
   );
   await node(o, 'cache-6380').click();
   expect(await sentences(o)).toHaveLength(1);
+  await o.close();
+});
+
+test('an error can be closed, and outlasts neither the next success nor two minutes', {
+  tags: ['all'],
+}, async () => {
+  const o = await open({ clock: true });
+  await o.show(replication());
+  const what = { key: `Changed the version of all nodes. ${'Details follow. '.repeat(20)}`, args: [] };
+  const success = { id: 'done', at: 1, kind: 'operation', severity: 'good', what, nodes: [] };
+  const ends = [
+    () => button(rail(o), 'Close').click(),
+    () => o.send({ kind: 'timeline', changed: [success] }),
+    () => o.page.clock.runFor(120_000),
+  ];
+  for (const [i, end] of ends.entries()) {
+    await o.page.getByRole('button', { name: 'Failover…' }).click();
+    await o.send({ kind: 'reply', id: i + 1, result: { ok: false, message: 'no replica' } });
+    expect(await status(o).textContent()).toContain('Failover failed: no replica');
+    await end();
+    expect(await o.page.locator('.running').textContent()).toBe('');
+  }
+  await rail(o)
+    .getByRole('button', { name: /all nodes…$/ })
+    .click();
+  expect(await o.page.locator('.entry').textContent()).toContain(what.key);
   await o.close();
 });

@@ -1,3 +1,4 @@
+import { currentStep } from '../../src/domain/exercise/progress';
 import { keySlot } from '../../src/domain/slots/key-slot';
 import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/domain/slots/slot-ranges';
 import { leaderOf } from '../../src/domain/topology';
@@ -31,6 +32,9 @@ const LEAST_CARD = 132;
 
 /** The same in several rows, where nothing is gained by narrow cards, and figures would need two lines each. */
 const LEAST_CARD_APART = 170;
+
+/** The cards of an exercise have fewer figures, and must all fit beside its steps. */
+const LEAST_EXERCISE_CARD = 116;
 
 /** More shards than this are shown as tiles if their cards do not fit next to each other. */
 const MOST_CARDS = 12;
@@ -110,11 +114,14 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
   const { structure, act } = scene;
   const { shards } = structure;
   const runs = stretches(scene);
-  const heat = heatView(scene);
+  const heat = currentStep(scene.snapshot) ? undefined : heatView(scene);
   const width = widthOf(document.querySelector('.shape')) ?? USUAL_WIDTH;
   const fitting = (least: number) => Math.max(1, Math.floor((width + GAP) / (least + GAP)));
-  const rows =
-    shards.length <= fitting(LEAST_CARD) ? 1 : Math.ceil(shards.length / fitting(LEAST_CARD_APART));
+  const isExercise = scene.snapshot.exercise !== undefined;
+  const [least, apart] = isExercise
+    ? [LEAST_EXERCISE_CARD, LEAST_EXERCISE_CARD]
+    : [LEAST_CARD, LEAST_CARD_APART];
+  const rows = shards.length <= fitting(least) ? 1 : Math.ceil(shards.length / fitting(apart));
   const masterIds = shards.map((s) => s.master?.id);
   const plan = openPlan(scene);
   const moves = typeof plan === 'object' && plan.kind === 'move' ? plan.moves : [];
@@ -125,7 +132,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
       t('Slots'),
       el('span', { key: 'readout', class: 'readout dim plain' }, readout(runs, heat?.looked)),
       heat && heatSwitch(heat),
-      findKey(runs, act.redraw),
+      findKey(runs, scene),
       ...zoom(act.redraw),
       toggle,
     ),
@@ -158,7 +165,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
 }
 
 /** Finds the slot of a key as servers do: if the key contains a {tag}, only that is hashed. Enter moves to the slot. */
-function findKey(runs: readonly SlotRun[], redraw: () => void): VNode {
+function findKey(runs: readonly SlotRun[], { snapshot, act: { redraw } }: Scene): VNode {
   const slot = view.key === '' ? undefined : keySlot(view.key);
   return el(
     'form',
@@ -191,6 +198,7 @@ function findKey(runs: readonly SlotRun[], redraw: () => void): VNode {
       },
     }),
     slot !== undefined &&
+      snapshot.origin !== 'address' &&
       textButton(
         t('Move…'),
         () => {

@@ -1,10 +1,12 @@
 import { nodeCapabilities, shownRole } from '../../src/domain/capabilities';
 import { describeNode, unusualState } from '../../src/domain/describe';
 import { formatBytes } from '../../src/domain/format';
+import { hearsayOf } from '../../src/domain/hearsay';
 import { exitCodeOf } from '../../src/domain/outage';
 import { countSlots } from '../../src/domain/slots/slot-ranges';
 import type { Level, NodeSnapshot } from '../../src/domain/snapshot';
-import { lagBytes, masterOf, observedRole, ownSlots } from '../../src/domain/topology';
+import { addressOf, lagBytes, masterOf, observedRole, ownSlots } from '../../src/domain/topology';
+import { keyMark } from '../console/key-path';
 import { iconButton, openMenu } from '../controls';
 import { type Child, el, type VNode } from '../elements';
 import { type IconName, icon } from '../icons';
@@ -27,13 +29,16 @@ const GLYPHS: Readonly<Record<Exclude<Level, 'ok' | 'off'>, IconName>> = {
 export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
   const { snapshot, selected, outage, act } = scene;
   const { level } = scene.healthOf(node);
-  const role = shownRole(node);
+  const role = hearsayOf(node, snapshot)?.role ?? shownRole(node);
   const isHeir = outage?.heir === node;
+  const passed = keyMark(node, scene);
+  const about = lines(node, scene);
   const classes = [
     'node',
     role,
     level,
-    selected === node && 'sel',
+    (selected ?? scene.consoleNode) === node && 'sel',
+    passed && 'passed',
     outage?.lost === node && 'gone',
     isHeir && 'heir',
   ];
@@ -50,9 +55,16 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
         redisCan: can.join(' '),
         preventDefaultContextMenuItems: true,
       }),
-      on: { click: () => act.show({ kind: 'node', id: node.id }) },
+      on: {
+        click: ({ target }: MouseEvent) => {
+          // Whoever selects an address to copy it does not mean to leave the console's node.
+          if ((target as Element).matches('.address') && getSelection()?.isCollapsed === false) return;
+          act.show({ kind: 'node', id: node.id });
+        },
+      },
     },
-    mark(isHeir ? 'pending' : level),
+    // A spinner would promise an answer.
+    mark(isHeir ? 'pending' : level === 'pending' && node.answer.kind === 'notAsked' ? 'off' : level),
     el(
       'div',
       { class: 'top' },
@@ -72,10 +84,17 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
             },
             { kind: 'small', key: 'cli' },
           ),
-        iconButton('ellipsis', t('More actions on {0}', node.name), openMenu, { kind: 'small', key: 'menu' }),
+        node.container &&
+          iconButton('ellipsis', t('More actions on {0}', node.name), openMenu, {
+            kind: 'small',
+            key: 'menu',
+          }),
       ),
     ),
-    ...lines(node, scene).map((line, i) => el('div', { key: `line ${i}`, class: 'more' }, ...line)),
+    // The mark takes the place of a line, so that the card keeps its size.
+    ...(passed ? [...about.slice(0, -1), [passed]] : about).map((line, i) =>
+      el('div', { key: `line ${i}`, class: 'more' }, ...line),
+    ),
   );
 }
 
@@ -88,7 +107,7 @@ function name(node: NodeSnapshot, { snapshot, healthOf, structure, selected }: S
       class: 'name',
       type: 'button',
       'data-node': node.id,
-      'aria-label': says,
+      'aria-label': snapshot.exercise ? `${says} ${addressOf(node) ?? ''}` : says,
       title: node.name,
       // Only one node is in the tab order; arrow keys move to the others (keys.ts).
       tabindex: (selected ?? first) === node ? '0' : '-1',
@@ -99,9 +118,11 @@ function name(node: NodeSnapshot, { snapshot, healthOf, structure, selected }: S
 
 /** All nodes start with the topology's name. If space is short, only the rest is shown, which tells them apart. */
 export function nameParts(
-  { name }: NodeSnapshot,
+  { name, intended }: NodeSnapshot,
   snapshot: Pick<Scene['snapshot'], 'name'>,
 ): readonly Child[] {
+  // In a topology called “sentinel”, only a number would be left.
+  if (intended === 'sentinel' && /^\d+$/.test(name.slice(snapshot.name.length + 1))) return [name];
   const before = name.startsWith(`${snapshot.name}-`) ? `${snapshot.name}-` : '';
   return [before && el('span', { class: 'pre' }, before), name.slice(before.length)];
 }
@@ -125,6 +146,11 @@ function besideName(node: NodeSnapshot, { snapshot, healthOf }: Scene): string {
 function lines(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[] {
   const { machine, machineIsAway } = node.container ?? {};
   const about = figures(node, scene);
+  // A learner needs the address at which the other nodes reach it.
+  if (scene.snapshot.exercise) {
+    const isPlainReplica = observedRole(node) === 'replica' && scene.healthOf(node).level === 'ok';
+    return [...about.slice(0, isPlainReplica ? 0 : 1), [el('span', { class: 'address' }, addressOf(node))]];
+  }
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return about;
   const last = node.answer.kind === 'data' ? (about.at(-1) ?? []) : [];
@@ -142,6 +168,8 @@ function figures(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[
   if (answer.kind === 'sentinel') return [trouble ?? [t('quorum reachable')]];
   // The word beside the name says it all.
   if (container?.state === 'paused' || container?.state === 'created') return [];
+  const heard = countSlots(hearsayOf(node, scene.snapshot)?.slots ?? []);
+  if (heard > 0) return [[t('{0} slots', number(heard))], [localize(sentence)]];
   if (answer.kind !== 'data') return [away(node, localize(sentence))];
   const { replication, server, cluster } = answer;
   const offset = el('span', {}, t('offset {0}', number(replication.offset)));

@@ -28,7 +28,10 @@ export function shardRows(nodes: readonly NodeSnapshot[], scene: Scene, rows = n
     if (replicas.length === 0) return undefined;
     const isCut =
       isSilent(master) ||
-      replicas.every((replica) => replica.answer.kind !== 'pending' && !isFollowing(replica));
+      replicas.every(
+        (replica) =>
+          replica.answer.kind !== 'pending' && replica.answer.kind !== 'notAsked' && !isFollowing(replica),
+      );
     // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
     const still = rate <= idleRate(scene.structure.sentinels.length) || isCut;
     return el('i', {

@@ -72,7 +72,9 @@ const tile = memoEach(
         name,
         el('small', {}, rate),
         screenReaderOnly(says),
-        level === 'ok' ? el('i', { key: 'r', class: 'r' }) : icon(level === 'error' ? 'error' : 'warning'),
+        level === 'ok'
+          ? el('i', { key: 'r', class: 'r' })
+          : level !== 'pending' && icon(level === 'error' ? 'error' : 'warning'),
       ),
     ),
 );

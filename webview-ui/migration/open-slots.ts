@@ -1,4 +1,5 @@
 import type { Finding } from '../../src/domain/findings/rule';
+import type { TopologySnapshot } from '../../src/domain/snapshot';
 
 /** Slots that have been open for less than this belong to a migration of ours that is ending or starting, ms. */
 const SETTLE_MS = 2500;
@@ -48,5 +49,5 @@ export const tangled = (findings: readonly Finding[]): boolean =>
   findings.some((finding) => isOpen(finding) && finding.severity === 'error');
 
 /** The findings, without those that the notice of an unfinished migration already covers. */
-export const notYetTold = (findings: readonly Finding[]): readonly Finding[] =>
-  tangled(findings) ? findings : findings.filter((finding) => !isOpen(finding));
+export const notYetTold = (findings: readonly Finding[], { origin }: TopologySnapshot): readonly Finding[] =>
+  origin === 'address' || tangled(findings) ? findings : findings.filter((finding) => !isOpen(finding));

@@ -26,7 +26,7 @@ function order(action: MigrationAction, { ask, redraw }: PageActions): void {
 /** The deck while this window moves slots, or if slots were left half moved; undefined otherwise. */
 export function migrationDeck(open: readonly number[], scene: Scene): Deck | undefined {
   const { snapshot, migration, asOf, findings } = scene;
-  if (snapshot.shape !== 'cluster') return undefined;
+  if (snapshot.shape !== 'cluster' || snapshot.origin === 'address') return undefined;
   const { progress } = migration;
   const begins = isBeginning(migration);
   const openness = openSlotsState(snapshot.id, open, progress !== undefined || begins, asOf);

@@ -246,7 +246,18 @@ function severityWord(severity: Severity): string {
   }
 }
 
-/** An entry. If it has steps, it expands to show them, with times relative to their cause. */
+/** About three lines of the rail, in Latin letters. */
+const FOLDED = 110;
+
+/** The first sentence of a long text, or else its beginning. */
+function folded(words: string): string {
+  const most = /\p{sc=Han}/u.test(words) ? Math.round(FOLDED * 0.7) : FOLDED;
+  if (words.length <= most * 1.3) return words;
+  const start = words.slice(0, most);
+  return `${/^.{20,}?(?=[.;] |[。；])/.exec(start)?.[0] ?? start.replace(/ \S{0,20}$/, '')}…`;
+}
+
+/** An entry. It expands to show the rest of a long text, and its steps with times relative to their cause. */
 function entryItem(
   entry: TimelineEntry,
   isOpen: boolean,
@@ -256,12 +267,14 @@ function entryItem(
   const { id, at, severity, what, steps = [], drill, programs, moves } = entry;
   const report = drill ?? programs;
   const stepsId = `steps ${id}`.replace(/\s/g, '-');
-  const said = [screenReaderOnly(severityWord(severity)), localize(what)];
+  const whole = localize(what);
+  const short = folded(whole);
+  const said = [screenReaderOnly(severityWord(severity)), isOpen ? whole : short];
   return el(
     'li',
     { key: id, class: `entry ${SEVERITIES[severity]}` },
     icon(entryIcon(entry)),
-    steps.length === 0
+    steps.length === 0 && short === whole
       ? el('p', { class: 'what' }, ...said)
       : el(
           'button',
@@ -269,7 +282,7 @@ function entryItem(
             class: 'what unfold',
             type: 'button',
             'aria-expanded': isOpen ? 'true' : 'false',
-            'aria-controls': isOpen ? stepsId : undefined,
+            'aria-controls': isOpen && steps.length > 0 ? stepsId : undefined,
             on: { click: toggle },
           },
           ...said,

@@ -1,15 +1,17 @@
+import { joinWords } from '../../src/domain/console/command-line';
 import { EXERCISES, LESSONS } from '../../src/domain/exercise/lessons';
+import { futileMeetings, obstacles } from '../../src/domain/exercise/obstacles';
 import { planStep, type StepAction } from '../../src/domain/exercise/plan-step';
 import {
-  awaitedNodes,
   currentStep,
   isBeingWired,
+  nextExercise,
+  nodesToChange,
   STEPS,
   type StepId,
 } from '../../src/domain/exercise/progress';
 import { groupBy, namesOf } from '../../src/domain/findings/rule';
-import { configString } from '../../src/domain/quoting';
-import { addressOf } from '../../src/domain/topology';
+import type { Text } from '../../src/domain/text';
 import { seriousIn } from '../../src/domain/topology-health';
 import type { TopologyAction } from '../../src/protocol';
 import { actionLabel } from '../action-labels';
@@ -43,16 +45,34 @@ export function exerciseRail(scene: Scene): readonly VNode[] {
         undefined,
         iconButton('close', actionLabel('endExercise'), end, { kind: 'small' }),
       ),
-      el('ol', { key: 'steps' }, ...STEPS[shape].map((step, i) => stepItem(scene, step, i - done))),
+      el(
+        'ol',
+        { key: 'steps', after: (list) => showNewStep(list, done) },
+        ...STEPS[shape].map((step, i) => stepItem(scene, step, i - done)),
+      ),
       !currentStep(snapshot) &&
         el(
           'p',
           { key: 'finished' },
-          t('All steps are done. The report has your nodes, their configuration and their replies.'),
+          t('All steps are done. One report can cover all exercises whose topologies you keep.'),
         ),
-      !currentStep(snapshot) && actionButton(scene, 'saveTopologyReport', 'second'),
+      !currentStep(snapshot) &&
+        el(
+          'div',
+          { key: 'then', class: 'then' },
+          actionButton(scene, 'saveTopologyReport', 'second'),
+          nextExercise(shape) && actionButton(scene, 'startExercise', 'second'),
+        ),
     ),
   ];
+}
+
+let shownStep: number | undefined;
+
+/** The rail may have been scrolled down to the commands of the step before. */
+function showNewStep(list: Element, step: number): void {
+  if (step !== shownStep) list.closest('.rail')?.scrollTo(0, 0);
+  shownStep = step;
 }
 
 /** @param ahead 0 for the current step, negative for those that are done */
@@ -76,9 +96,12 @@ function stepItem(scene: Scene, step: StepId, ahead: number): VNode {
 function instructions(scene: Scene, step: StepId): Child[] {
   const { snapshot, findings, act } = scene;
   const { task, hint } = LESSONS[step];
-  const awaited = awaitedNodes(step, snapshot);
+  const awaited = nodesToChange(step, snapshot);
   return [
     el('p', { key: 'task' }, localize(task)),
+    ...mistakes(scene, step)
+      .slice(0, 2)
+      .map((what, i) => el('p', { key: `obstacle ${i}`, class: 'mistake warning' }, localize(what))),
     ...seriousIn(findings)
       .slice(0, 2)
       .map(({ id, severity, what, why }) =>
@@ -94,7 +117,8 @@ function instructions(scene: Scene, step: StepId): Child[] {
           ),
         ),
       ),
-    awaited.length < snapshot.nodes.length &&
+    awaited.length > 0 &&
+      awaited.length < snapshot.nodes.length &&
       el('p', { key: 'awaited', class: 'dim' }, t('Not there yet: {0}', namesOf(awaited))),
     el(
       'div',
@@ -104,27 +128,33 @@ function instructions(scene: Scene, step: StepId): Child[] {
       actionButton(scene, 'doExerciseStep', 'small'),
     ),
     revealed.has(`${step} hint`) && el('p', { key: 'hint', class: 'clue' }, localize(hint)),
-    revealed.has(`${step} commands`) ? commands(scene, planStep(step, snapshot)) : addresses(scene),
+    revealed.has(`${step} commands`) && commands(scene, planStep(step, snapshot)),
   ];
 }
 
+/** The last CLUSTER MEET that led nowhere. Its node forgets it too soon for anybody to read about it. */
+let futile: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
+
+const FUTILE_MS = 30_000;
+
+function mistakes({ snapshot, asOf, console: model, consoleNode }: Scene, step: StepId): Text[] {
+  const [meeting] = futileMeetings(snapshot);
+  if (meeting) futile = { ...meeting, seenAt: asOf };
+  if (step !== 'meet' || !futile || asOf - futile.seenAt > FUTILE_MS) return obstacles(snapshot);
+  const { address, what } = futile;
+  const isInConsole = consoleNode && model.entries.some(({ line }) => line.includes(address));
+  return isInConsole ? [] : [what];
+}
+
 function revealButton({ act }: Scene, key: string, label: string): VNode {
-  const isOpen = revealed.has(key);
-  const click = () => {
+  const click = (): void => {
     if (!revealed.delete(key)) revealed.add(key);
     act.redraw();
+    document
+      .querySelector(key.endsWith('hint') ? '.clue' : '.commands')
+      ?.scrollIntoView({ block: 'nearest' });
   };
-  return el(
-    'button',
-    {
-      key,
-      class: `btn small${isOpen ? ' on' : ''}`,
-      type: 'button',
-      'aria-expanded': String(isOpen),
-      on: { click },
-    },
-    label,
-  );
+  return textButton(label, click, { key, kind: 'small', expanded: revealed.has(key) });
 }
 
 const actionButton = (
@@ -137,24 +167,6 @@ const actionButton = (
     disabled: trouble !== undefined || runningAction()?.kind === 'running',
   });
 
-const terminalButton = ({ act }: Scene, { id, name, container }: StepAction['node']): VNode =>
-  textButton(name, () => act.call({ name: 'node', node: id, action: 'openCli' }), {
-    icon: 'terminal',
-    kind: 'small',
-    title: actionLabel('openCli'),
-    disabled: container?.state !== 'running',
-  });
-
-/** All that is needed to solve a step without help: a terminal on each node, and the address that the others use. */
-const addresses = (scene: Scene): VNode =>
-  el(
-    'ul',
-    { key: 'addresses', class: 'terminals', 'aria-label': actionLabel('openCli') },
-    ...scene.snapshot.nodes.map((node) =>
-      el('li', { key: node.id }, terminalButton(scene, node), el('span', { class: 'mono' }, addressOf(node))),
-    ),
-  );
-
 function commands(scene: Scene, actions: readonly StepAction[]): VNode {
   if (actions.length === 0)
     return el('p', { key: 'no commands', class: 'dim' }, t('There is nothing to type right now.'));
@@ -165,7 +177,7 @@ function commands(scene: Scene, actions: readonly StepAction[]): VNode {
       el(
         'li',
         { key: own[0].node.id },
-        own[0].kind === 'command' && terminalButton(scene, own[0].node),
+        own[0].kind === 'command' && el('p', { class: 'dim' }, t('On {0}:', own[0].node.name)),
         ...own.map((action) => actionLine(scene, action)),
       ),
     ),
@@ -179,11 +191,20 @@ function actionLine({ act }: Scene, action: StepAction): VNode {
       icon: 'debug-start',
       kind: 'small',
     });
-  const line = action.command.map((word) => (/^[\w.:-]+$/.test(word) ? word : configString(word))).join(' ');
+  const line = joinWords(action.command);
   return el(
     'div',
     { key: line, class: 'typed' },
-    el('code', {}, line),
+    el(
+      'button',
+      {
+        class: 'unfold',
+        type: 'button',
+        title: t('Type on {0}: {1}', name, line),
+        on: { click: () => act.prepare(name, line) },
+      },
+      el('code', {}, line),
+    ),
     copyButton(`${id} ${line}`, t('Copy Command'), () => line, act.redraw, true),
   );
 }

@@ -7,6 +7,7 @@ import {
 } from '../../src/domain/findings/rule';
 import { repairText } from '../../src/domain/repair/repair';
 import { heading, iconButton, textButton } from '../controls';
+import { copyButton } from '../copy';
 import { type Child, el, screenReaderOnly, type VNode } from '../elements';
 import { type IconName, icon } from '../icons';
 import { localize, number, t } from '../l10n';
@@ -24,8 +25,8 @@ const ICONS: Readonly<Record<FindingSeverity, IconName>> = {
 const open = new Map<string, boolean>();
 
 /** A button with the number of findings that opens the list; omitted if there are none. */
-export function findingsButton({ findings, rail, act }: Scene): Child {
-  const found = causesIn(notYetTold(findings));
+export function findingsButton({ findings, snapshot, rail, act }: Scene): Child {
+  const found = causesIn(notYetTold(findings, snapshot));
   if (found.length === 0) return undefined;
   const isOpen = rail.kind === 'findings';
   const worst = found[0]?.severity ?? 'info';
@@ -54,7 +55,7 @@ export function findingsButton({ findings, rail, act }: Scene): Child {
 /** The findings, worst first. */
 export function findingsRail(scene: Scene): readonly VNode[] {
   const { act } = scene;
-  const found = causesIn(notYetTold(scene.findings));
+  const found = causesIn(notYetTold(scene.findings, scene.snapshot));
   const ids = new Set(found.flatMap((finding) => [finding.id, groupOf(finding)]));
   // A finding that disappears and comes back starts in its initial state.
   for (const id of open.keys()) if (!ids.has(id)) open.delete(id);
@@ -75,7 +76,9 @@ export function findingsRail(scene: Scene): readonly VNode[] {
       ? el(
           'p',
           { key: 'none', class: 'dim' },
-          t('Nothing is wrong. Verify also checks that writes reach every replica.'),
+          scene.notChecked || scene.snapshot.origin === 'address'
+            ? t('Nothing is wrong in what was checked.')
+            : t('Nothing is wrong. Verify also checks that writes reach every replica.'),
         )
       : el(
           'ul',
@@ -186,7 +189,7 @@ function severityWord(severity: FindingSeverity): string {
 
 function body(
   { snapshot, act, runningAction }: Scene,
-  { id, why, evidence, remedy }: Finding,
+  { id, why, evidence, remedy, commands = [] }: Finding,
   bodyId: string,
 ): VNode {
   const advice = remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, snapshot.nodes);
@@ -203,7 +206,15 @@ function body(
         ),
       ),
     el('p', { key: 'remedy', class: 'remedy' }, localize(advice)),
+    commands.length > 0 &&
+      el(
+        'div',
+        { key: 'commands', class: 'typed' },
+        el('code', {}, commands.join('\n')),
+        copyButton(id, t('Copy Command'), () => commands.join('\n'), act.redraw, true),
+      ),
     remedy.kind === 'action' &&
+      snapshot.origin !== 'address' &&
       textButton(t('Repair…'), () => act.call({ name: 'topology', action: 'fix', finding: id }), {
         key: 'fix',
         kind: 'second',

@@ -5,10 +5,11 @@ import {
   shownRole,
 } from '../../src/domain/capabilities';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
-import { observedRole } from '../../src/domain/topology';
+import { addressOf, observedRole } from '../../src/domain/topology';
 import type { NodeAction } from '../../src/protocol';
 import { actionLabel } from '../action-labels';
 import { heading, iconButton, openMenu, textButton } from '../controls';
+import { copyButton } from '../copy';
 import { nameParts } from '../diagram/node-row';
 import { shardRows } from '../diagram/shard';
 import { type Child, el, type VNode } from '../elements';
@@ -76,6 +77,8 @@ export function nodeRail(node: NodeSnapshot, scene: Scene): readonly Child[] {
 
 /** The most frequent actions as icons; the others are in the same menu as in the tree. */
 function actions(node: NodeSnapshot, { act, runningAction, snapshot }: Scene): VNode {
+  if (!node.container)
+    return copyButton(node.id, t('Copy Address'), () => addressOf(node) ?? node.name, act.redraw);
   const can = new Set(capabilities(node));
   const isBusy = runningAction(node.id)?.kind === 'running';
   const locked = discoveredCapabilities(node, snapshot).includes('locked');

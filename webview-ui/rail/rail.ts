@@ -1,7 +1,8 @@
+import { isBeingWired } from '../../src/domain/exercise/progress';
 import { actionLabel } from '../action-labels';
-import { textButton } from '../controls';
+import { iconButton, textButton } from '../controls';
 import { el, type VNode } from '../elements';
-import { t } from '../l10n';
+import { localize, t } from '../l10n';
 import { statusIcon } from '../marks';
 import { openDraft } from '../migration/draft';
 import { form } from '../migration/form';
@@ -19,7 +20,7 @@ export function rail(scene: Scene): VNode {
   const children = draft
     ? [form(draft, scene)]
     : selected
-      ? nodeRail(selected, scene)
+      ? [...exerciseRail(scene), ...nodeRail(selected, scene)]
       : scene.rail.kind === 'findings'
         ? findingsRail(scene)
         : [...exerciseRail(scene), ...activity(scene)];
@@ -27,6 +28,11 @@ export function rail(scene: Scene): VNode {
     'aside',
     { key: 'rail', class: 'rail', 'aria-label': t('Details') },
     runningNote(scene.runningAction() ?? (selected && scene.runningAction(selected.id))),
+    !draft &&
+      !selected &&
+      !isBeingWired(snapshot) &&
+      scene.notChecked &&
+      el('p', { key: 'not checked', class: 'not-checked dim' }, localize(scene.notChecked)),
     ...children,
   );
 }
@@ -40,14 +46,21 @@ export function runningNote(running: RunningAction | undefined): VNode {
     'div',
     { key: 'running', class: 'running', role: 'status' },
     running?.kind === 'running' &&
-      !asksFirst &&
-      el('p', { key: 'doing' }, t('{0}: in progress', label ?? '')),
+      (running.isSilent || !asksFirst) &&
+      el(
+        'p',
+        { key: 'doing' },
+        running.isSilent
+          ? t('{0}: still waiting for the editor to respond', label ?? '')
+          : t('{0}: in progress', label ?? ''),
+      ),
     running?.kind === 'failed' &&
       el(
         'p',
         { key: 'failed', class: 'failed' },
         statusIcon('error'),
-        t('{0} failed: {1}', label ?? '', running.message),
+        el('span', {}, t('{0} failed: {1}', label ?? '', running.message)),
+        iconButton('close', t('Close'), running.close, { kind: 'small' }),
       ),
     running?.kind === 'failed' &&
       running.remedies.length > 0 &&

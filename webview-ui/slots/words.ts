@@ -1,4 +1,3 @@
-import type { Level } from '../../src/domain/snapshot';
 import { t } from '../l10n';
 import type { SlotRun } from './owners';
 
@@ -17,11 +16,6 @@ export function stretchWord({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>):
     case 'disputed':
       return t('disputed');
   }
-}
-
-export function stretchLevel({ state }: Pick<SlotRun, 'state'>): Level {
-  if (state === 'unserved') return 'error';
-  return state === 'disputed' ? 'warning' : state === 'served' ? 'ok' : 'pending';
 }
 
 /** The text on the ribbon itself. Symbols mark unusual states, so that they do not depend on color alone. */

@@ -4,8 +4,8 @@ import type { Text } from '../../domain/text';
 
 /** A report as data, before it is translated and laid out in columns. */
 export interface Document {
-  /** A name, so never translated. */
-  readonly heading: string;
+  /** A string is a name, and is never translated. */
+  readonly heading: Cell;
   readonly lead: readonly Text[];
   readonly sections: readonly Section[];
 }
@@ -25,7 +25,7 @@ export type SectionPart =
   /** Commands that we wrote without secrets. Not masked: that would hide what follows a name such as `api-token`. */
   | { readonly kind: 'commands'; readonly lines: readonly string[] }
   /** Output of a server or lines of a file, verbatim. */
-  | { readonly kind: 'lines'; readonly lines: readonly string[] }
+  | { readonly kind: 'lines'; readonly lines: readonly Cell[] }
   | { readonly kind: 'note'; readonly note: Text };
 
 export interface TableRow {
@@ -77,7 +77,8 @@ function isWide(code: number): boolean {
  * code blocks. Secrets from servers, engines or files are masked, and their words never become markup.
  */
 export function markdownText(document: Document, say: (words: Text) => string): string {
-  const blocks = [`# ${inline(document.heading)}`];
+  const { heading } = document;
+  const blocks = [`# ${inline(typeof heading === 'string' ? heading : say(heading))}`];
   if (document.lead.length > 0) blocks.push(document.lead.map((words) => paragraph(say(words))).join('\n\n'));
   for (const { title, parts } of document.sections) {
     blocks.push(`## ${inline(oneLine(say(title)))}`);
@@ -100,7 +101,7 @@ function partText(part: SectionPart, say: (words: Text) => string): string {
       return part.rows.length === 0 ? '' : aligned(cells).map(indented).join('\n');
     }
     case 'lines':
-      return part.lines.map(oneLine).map(indented).join('\n');
+      return part.lines.map((line) => indented(cellText(line, say))).join('\n');
     case 'note':
       return paragraph(say(part.note));
     case 'heading':

@@ -1,11 +1,12 @@
+import type { RuleId } from '../findings/rule-id';
 import type { TopologySnapshot } from '../snapshot';
 import { observedRole, ownSlots } from '../topology';
 import { currentStep, type StepId } from './progress';
 
-const NO_SENTINELS = ['idle-sentinel', 'no-quorum', 'settings-differ'];
-const NO_SLOTS = ['unassigned-slots', 'refuses-all', 'views-differ'];
+const NO_SENTINELS: readonly RuleId[] = ['idle-sentinel', 'no-quorum', 'settings-differ'];
+const NO_SLOTS: readonly RuleId[] = ['unassigned-slots', 'refuses-all', 'views-differ'];
 
-const EXPECTED: Readonly<Partial<Record<StepId, readonly string[]>>> = {
+const EXPECTED: Readonly<Partial<Record<StepId, readonly RuleId[]>>> = {
   firstReplica: ['two-masters'],
   secondReplica: ['two-masters'],
   replicas: ['two-masters', ...NO_SENTINELS],

@@ -23,7 +23,7 @@ interface Lesson {
   /** What to achieve and why, without giving the command away. */
   readonly task: Text;
   readonly hint: Text;
-  /** How to see the result in a terminal, shown once the step is done. */
+  /** How to see the result in the console, shown once the step is done. */
   readonly verify: Text;
 }
 
@@ -31,7 +31,7 @@ export const LESSONS: Readonly<Record<StepId, Lesson>> = {
   firstReplica: {
     title: text('Connect a replica'),
     task: text(
-      'Every server starts as a master. Open a terminal below and make one node a replica of another, so that the data exists twice.',
+      'Every server starts as a master. Click a node, and in the console make it a replica of another, so that the data exists twice.',
     ),
     hint: text(
       'On the future replica, run REPLICAOF with the master’s address and port. Do not use 127.0.0.1: in a container, that is the container itself.',
@@ -61,7 +61,7 @@ export const LESSONS: Readonly<Record<StepId, Lesson>> = {
   replicas: {
     title: text('Connect two replicas'),
     task: text(
-      'Sentinels can only promote a node that already has the data. Open a terminal below and make two data nodes replicas of the third.',
+      'Sentinels can only promote a node that already has the data. In the console, make two data nodes replicas of the third.',
     ),
     hint: text(
       'On the future replica, run REPLICAOF with the master’s address and port. Do not use 127.0.0.1: in a container, that is the container itself.',
@@ -117,7 +117,7 @@ export const LESSONS: Readonly<Record<StepId, Lesson>> = {
   meet: {
     title: text('Introduce the nodes'),
     task: text(
-      'Each node starts as a cluster of its own. Open a terminal below and introduce one node to the other five. They learn about each other by gossip.',
+      'Each node starts as a cluster of its own. In the console, introduce one node to the other five. They learn about each other by gossip.',
     ),
     hint: text(
       'CLUSTER MEET takes another node’s address and port. It replies OK even if nothing is there, so check with CLUSTER NODES.',
@@ -140,16 +140,16 @@ export const LESSONS: Readonly<Record<StepId, Lesson>> = {
       'Every key belongs to one of the slots 0 to 16383. Give each master about a third. While even one slot has no owner, the cluster serves no keys.',
     ),
     hint: text(
-      'On each master, run CLUSTER ADDSLOTSRANGE with its first and last slot; both are included. CLUSTER ADDSLOTS takes single slots.',
+      'On each master, run CLUSTER ADDSLOTSRANGE with its first and last slot; both are included. Braces, as in ADDSLOTS {0..5460}, work only in a shell.',
     ),
     verify: text('Check it: CLUSTER INFO shows cluster_state:ok, and CLUSTER SLOTS shows who serves what.'),
   },
   spread: {
     title: text('Verify that keys are spread'),
     task: text(
-      'Write keys until every master has one. Any terminal will do: a node redirects you to the owner of the key’s slot.',
+      'Write keys until every master has one. Any node will do: it redirects you to the owner of the key’s slot.',
     ),
     hint: text('SET keys with different names. CLUSTER KEYSLOT with a name tells you its slot.'),
-    verify: text('Check it: DBSIZE counts only a node’s own keys, but GET finds each key from any terminal.'),
+    verify: text('Check it: DBSIZE counts only a node’s own keys, but GET finds each key from any node.'),
   },
 };

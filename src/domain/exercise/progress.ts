@@ -23,7 +23,7 @@ export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
   answer.kind === 'sentinel' ? answer.views : [];
 
 /** The master to which a replica is connected. */
-function linkedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+export function linkedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
   const master = facts?.role === 'replica' && facts.link === 'up' ? masterOf(node, snapshot) : undefined;
   return master && observedRole(master) === 'master' ? master : undefined;
@@ -76,7 +76,14 @@ const GOALS = {
         otherSentinels.length >= sentinelNodes(snapshot).length - 1 &&
         replicas.length >= dataNodes(snapshot).length - 1,
     ),
-  timeouts: (snapshot) => sentinelsExcept(snapshot, ({ downAfterMs }) => downAfterMs <= SHORT_DOWN_AFTER_MS),
+  // A setting stays right while the master is down.
+  timeouts: (snapshot) =>
+    sentinelNodes(snapshot).filter(
+      (node) =>
+        !viewsOf(node).some(
+          (view) => view.masterName === MASTER_NAME && view.downAfterMs <= SHORT_DOWN_AFTER_MS,
+        ),
+    ),
   // Only a failover raises the epoch, so one that happened while no window was open counts too.
   failover: (snapshot) => sentinelsExcept(snapshot, ({ configEpoch }) => configEpoch > 0),
   rejoin: notFollowing,
@@ -103,6 +110,12 @@ export const STEPS: Readonly<Record<Shape, readonly StepId[]>> = {
   cluster: ['meet', 'pair', 'slots', 'spread'],
 };
 
+/** Each exercise builds on the one before. */
+export const EXERCISE_ORDER: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
+
+export const nextExercise = (shape: Shape): Shape | undefined =>
+  EXERCISE_ORDER[EXERCISE_ORDER.indexOf(shape) + 1];
+
 /** Until these steps are done, the nodes cannot work as a topology. */
 const WIRING: readonly StepId[] = [
   'firstReplica',
@@ -117,6 +130,15 @@ const WIRING: readonly StepId[] = [
 /** The nodes that keep a step from being done. */
 export const awaitedNodes = (step: StepId, snapshot: TopologySnapshot): readonly NodeSnapshot[] =>
   GOALS[step](snapshot);
+
+/** Of these, the nodes on which the learner has something to do; others only wait for them. */
+export function nodesToChange(step: StepId, snapshot: TopologySnapshot): readonly NodeSnapshot[] {
+  if (step === 'failover') return [];
+  if (step !== 'monitor') return awaitedNodes(step, snapshot);
+  const silent = snapshot.nodes.filter((node) => !observedRole(node));
+  const wrong = sentinelsExcept(snapshot, ({ quorum }) => quorum <= sentinelNodes(snapshot).length);
+  return [silent, notFollowing(snapshot)].find((nodes) => nodes.length > 0) ?? wrong;
+}
 
 /** The step that the learner is at; undefined if there is no exercise, or all its steps are done. */
 export const currentStep = ({ exercise, state }: TopologySnapshot): StepId | undefined =>

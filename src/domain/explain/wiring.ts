@@ -140,25 +140,6 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
   const nodes = shards.flatMap(({ master, replicas }) => [master, ...replicas]);
   return [
     {
-      title: text('Assign the slots'),
-      why: [
-        text(
-          'Every key belongs to one of 16384 slots, and every slot needs a master. Each master also gets its own epoch, which decides who wins if two claim the same slot.',
-        ),
-        ...(atLeast(server, 7, 0)
-          ? []
-          : [
-              text(
-                'This version takes no ranges. Pass ADDSLOTS to redis-cli as arguments in Bash, which expands the braces.',
-              ),
-            ]),
-      ],
-      commands: shards.map(({ master, slots }, i) => ({
-        on: [master.name],
-        lines: [...(slots.length > 0 ? [addSlots(server, slots)] : []), `CLUSTER SET-CONFIG-EPOCH ${i + 1}`],
-      })),
-    },
-    {
       title: text('Introduce the nodes to each other'),
       why: [text('The first node meets all others; they learn about each other through gossip.')],
       commands: [
@@ -167,7 +148,11 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
           lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressOf(node)}`),
         },
       ],
-      until: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
+      until: text(
+        'Wait until {0} shows {1} on all nodes.',
+        'CLUSTER INFO',
+        `cluster_known_nodes:${nodes.length}`,
+      ),
     },
     {
       title: text('Attach the replicas'),
@@ -183,6 +168,23 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
           { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
         ]),
       until: text('If the reply is “Unknown node”, the replica has not heard of its master yet: try again.'),
+    },
+    {
+      title: text('Assign the slots'),
+      why: [
+        text('Every key belongs to one of 16384 slots, and every slot needs a master.'),
+        ...(atLeast(server, 7, 0)
+          ? []
+          : [
+              text(
+                'This version takes no ranges. Pass ADDSLOTS to redis-cli as arguments in Bash, which expands the braces.',
+              ),
+            ]),
+      ],
+      commands: shards
+        .filter(({ slots }) => slots.length > 0)
+        .map(({ master, slots }) => ({ on: [master.name], lines: [addSlots(server, slots)] })),
+      until: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
     },
   ];
 }

@@ -1,7 +1,7 @@
 import { window } from 'vscode';
 import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../app/exercise';
 import { EXERCISES } from '../../domain/exercise/lessons';
-import { currentStep, STEPS } from '../../domain/exercise/progress';
+import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../domain/exercise/progress';
 import { Cancelled, errorMessage } from '../../domain/failure';
 import { text } from '../../domain/text';
 import type { Command } from '../command-context';
@@ -12,18 +12,20 @@ import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
 
-/** Asks only which exercise, creates its nodes, and opens the dashboard with its steps. */
-export const startExerciseCommand: Command = async (from) => {
-  const context = await chooseEngine(from, []);
+/** Asks only which exercise, unless it is run on the one before. Creates its nodes, and opens the dashboard with its steps. */
+export const startExerciseCommand: Command = async (from, [on]) => {
+  const previous = typeof on === 'string' ? from.monitor.store.get(on)?.exercise : undefined;
+  const next = previous && nextExercise(previous.shape);
+  const context = next ? from : await chooseEngine(from, []);
   const { monitor, log } = context;
   const { defaultImage, takenNames, withFreePorts } = await surroundingsOf(monitor);
-  const items = (['replication', 'sentinel', 'cluster'] as const).map((shape) => ({
+  const items = EXERCISE_ORDER.map((shape) => ({
     label: localize(EXERCISES[shape].title),
     description: t('{0} steps', STEPS[shape].length),
     detail: localize(EXERCISES[shape].summary),
     shape,
   }));
-  const { shape } = await quickPick(items, { placeHolder: t('Select an exercise') });
+  const shape = next ?? (await quickPick(items, { placeHolder: t('Select an exercise') })).shape;
   const taken = await takenNames();
   let name = 'learn';
   for (let n = 2; taken.includes(name); n++) name = `learn${n}`;

@@ -1,15 +1,22 @@
 import { Uri, window } from 'vscode';
+import { exercisesOn, reportExercises } from '../../app/exercise-report';
 import { explainTopology, reportTopology } from '../../app/report';
 import { markdownText } from '../../app/reports/document';
+import { topologyCapabilities } from '../../domain/capabilities';
+import { EXERCISES } from '../../domain/exercise/lessons';
+import { STEPS } from '../../domain/exercise/progress';
 import { plainName } from '../../domain/export/blueprint';
 import { Cancelled } from '../../domain/failure';
+import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import type { Command } from '../command-context';
+import type { Exercise } from '../../monitor/exercise-volumes';
+import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { showMarkdown } from '../report-documents';
 import { firstFolder, placeOf, writeChosenFile } from './chosen-files';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
+import { quickPick } from './quick-pick';
 import { mayWrite } from './repair';
 
 /** Shows the commands that would connect a topology's nodes by hand, and explains their configuration. */
@@ -22,10 +29,14 @@ export const howBuilt: Command = async (from, args) => {
   await context.showReport(title, document);
 };
 
-/** Verifies a topology, saves a report on it as Markdown, and opens that. */
+/** Saves a report as Markdown and opens it: on exercises, or on how a topology was built and, if it runs, its checks. */
 export const saveReport: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(from, args, text('Select a topology'), 'verifiable');
-  const writes = topology.origin === 'created' || (await mayWrite(topology));
+  const { context, topology } = await pickTopology(from, args, text('Select a topology'), 'showable');
+  const exercises = await chooseExercises(context, topology);
+  const isRunning = topologyCapabilities(topology).includes('verifiable');
+  const writes =
+    topology.origin === 'created' ||
+    (isRunning && topology.origin === 'discovered' && (await mayWrite(topology)));
   const title = t('Report on {0}', topology.name);
   const target = await window.showSaveDialog({
     title,
@@ -33,10 +44,47 @@ export const saveReport: Command = async (from, args) => {
     defaultUri: Uri.joinPath(firstFolder(), `${plainName(topology.name)}-report.md`),
   });
   if (!target) throw new Cancelled();
-  const { document } = await withNotificationProgress(context.log, title, true, (operation) =>
-    reportTopology(context, topology, writes, operation),
-  );
+  const document = await withNotificationProgress(context.log, title, true, async (operation) => {
+    if (exercises.length > 0) return reportExercises(context, exercises, operation);
+    if (!isRunning) return explainTopology(context, topology.id, operation);
+    return (await reportTopology(context, topology, writes, operation)).document;
+  });
   await writeChosenFile(target, markdownText(document, localize), 0o644);
   window.setStatusBarMessage(t('Saved {0}', placeOf(target)), 5000);
   await showMarkdown(target);
 };
+
+/** The exercises to write up; none for a report on the topology itself. @throws Failure, Cancelled */
+async function chooseExercises(
+  context: CommandContext,
+  topology: TopologySnapshot,
+): Promise<readonly Exercise[]> {
+  const all = topology.origin === 'created' ? await exercisesOn(context) : [];
+  const own = all.find((one) => one.topology.id === topology.id);
+  if (!own) return [];
+  if (!topology.exercise) {
+    const kinds = [
+      { label: t('Configuration and checks'), isExercise: false },
+      { label: t('Exercise report'), isExercise: true },
+    ];
+    if (!(await quickPick(kinds, { placeHolder: t('Select a report') })).isExercise) return [];
+  }
+  if (all.length === 1) return all;
+  const ranked = [
+    own,
+    ...all.filter(({ progress }) => progress.done > 0).sort((a, b) => b.progress.done - a.progress.done),
+  ];
+  const items = all.map((exercise) => {
+    const { shape, done } = exercise.progress;
+    return {
+      label: localize(EXERCISES[shape].title),
+      description: `${exercise.topology.name} · ${done}/${STEPS[shape].length}`,
+      picked: exercise === ranked.find(({ progress }) => progress.shape === shape),
+      exercise,
+    };
+  });
+  const placeHolder = t('Select the exercises for the report');
+  const picked = await window.showQuickPick(items, { placeHolder, canPickMany: true, ignoreFocusOut: true });
+  if (!picked?.length) throw new Cancelled();
+  return all.filter((one) => picked.some(({ exercise }) => exercise === one));
+}

@@ -8,6 +8,7 @@ import { copyReport, saveReport } from '../commands/drill';
 import { moveBack, startMoving } from '../commands/migration';
 import { remediesOf, runCommand } from '../commands/run-command';
 import { failureSentence } from '../localize';
+import { runConsoleCall } from './console-calls';
 import { PageFailure } from './panel';
 
 /**
@@ -31,6 +32,7 @@ export async function runPageCall(
 }
 
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
+  if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'slotStats') return slotHeat(context, topologyId);
   if ('moves' in call || call.name === 'migration') return runMovingCall(context, topologyId, call);
   if (call.name === 'report')
@@ -41,7 +43,10 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
     if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
   const id = `redisTopologyLab.${call.action}` as const;
-  const args = call.name === 'node' ? [call.node, call.fault] : [topologyId, call.finding ?? call.setting];
+  const args =
+    call.name === 'node'
+      ? [call.node, call.line === undefined ? call.fault : { line: call.line }]
+      : [topologyId, call.finding ?? call.setting];
   const outcome = await runCommand(context, id, args, COMMANDS[id]);
   if (outcome.kind === 'failed') throw new PageFailure(outcome.message, outcome.remedies);
   return undefined;

@@ -22,6 +22,7 @@ interface PageSource {
   /** The same array until they change. */
   readonly programs?: readonly ConnectedProgram[] | undefined;
   readonly outages?: readonly OutagePeriod[];
+  readonly notChecked?: Text | undefined;
 }
 
 /** Where the data comes from that is recorded over time. */
@@ -29,7 +30,7 @@ export interface Records {
   readonly history: HistorySource & { outages(topologyId: string): readonly OutagePeriod[] };
   readonly timeline: TimelineSource;
   readonly migrations: MigrationSource;
-  readonly findings: FindingsSource;
+  readonly findings: FindingsSource & { notChecked?(topologyId: string): Text | undefined };
 }
 
 /** Empty records, for callers that keep none. */
@@ -55,6 +56,7 @@ export class PageFeed {
   #sent: PageSnapshot | undefined;
   #programs: readonly ConnectedProgram[] = [];
   #outages: readonly OutagePeriod[] = [];
+  #notChecked: Text | undefined;
   #gone = false;
   #trouble = '';
 
@@ -76,7 +78,7 @@ export class PageFeed {
   }
 
   /** The messages that bring the page up to date; none if it already is. */
-  next({ topology, listed, engine, now, programs = [], outages = [] }: PageSource): ToPage[] {
+  next({ topology, listed, engine, now, programs = [], outages = [], notChecked }: PageSource): ToPage[] {
     const messages: ToPage[] = [];
     if (topology) {
       const present = forPage(topology);
@@ -98,6 +100,9 @@ export class PageFeed {
       this.#programs = programs;
       if (!deepEqual(outages, first ? [] : this.#outages)) messages.push({ kind: 'outages', outages });
       this.#outages = outages;
+      if (!deepEqual(notChecked, first ? undefined : this.#notChecked))
+        messages.push({ kind: 'notChecked', what: notChecked });
+      this.#notChecked = notChecked;
       this.#sent = present;
       this.#gone = false;
     } else if (listed && !this.#gone) {

@@ -7,6 +7,7 @@ import { Cancelled, errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { ProgramList } from '../../monitor/connected-programs';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { transcriptOf } from '../../monitor/transcript';
 import {
   type CallResult,
   type HostCall,
@@ -64,6 +65,7 @@ export class Panel implements vscode.Disposable {
   #timer: NodeJS.Timeout | undefined;
   #wanted: WantedView | undefined;
   #ready = false;
+  #hasConsole = false;
   #visible: boolean | undefined;
 
   constructor(panel: vscode.WebviewPanel, topologyId: string, options: PanelOptions) {
@@ -85,7 +87,12 @@ export class Panel implements vscode.Disposable {
     const examined = options.records.findings.onChange((id) => {
       if (id === topologyId) this.#soon();
     });
+    const typed = transcriptOf(options.monitor, topologyId).onChange((news) => {
+      // A page that is loaded later asks for a replay.
+      if (this.#visible) this.#post({ kind: 'console', ...news });
+    });
     this.#subscriptions = [
+      new vscode.Disposable(typed),
       new vscode.Disposable(unsubscribe),
       new vscode.Disposable(ended),
       new vscode.Disposable(settled),
@@ -114,6 +121,8 @@ export class Panel implements vscode.Disposable {
     for (const timer of this.#calls.values()) clearInterval(timer);
     this.#options.monitor.attention(this.#who, undefined);
     vscode.Disposable.from(...this.#subscriptions).dispose();
+    this.#calls.clear();
+    if (this.#hasConsole) void this.#run({ name: 'console', action: 'close' });
   }
 
   get #who(): string {
@@ -154,6 +163,7 @@ export class Panel implements vscode.Disposable {
       now: now(),
       programs,
       outages,
+      notChecked: this.#options.records.findings.notChecked?.(this.#id),
     });
   }
 
@@ -192,6 +202,7 @@ export class Panel implements vscode.Disposable {
         .update(AS_TABLE, message.asTable)
         .then(undefined, (error: unknown) => log.warn(`${AS_TABLE} was not saved: ${errorMessage(error)}`));
     } else {
+      this.#hasConsole ||= message.call.name === 'console';
       this.#answer(message.id, message.call).catch((error: unknown) =>
         this.#options.log.error(`panel ${this.#id}: ${errorMessage(error)}`),
       );

@@ -132,14 +132,19 @@ export class Panels implements vscode.Disposable {
       leave();
       this.#take(panel, successor, home);
     });
-    const parts = vscode.Disposable.from(work, panel.onDidDispose(leave), new vscode.Disposable(succeeded));
+    const parts = vscode.Disposable.from(
+      work,
+      panel.onDidDispose(leave),
+      new vscode.Disposable(succeeded),
+      closeWhenRemoved(home.monitor.store, topologyId, panel),
+    );
     this.#open.set(topologyId, { panel, work, home, parts });
   }
 }
 
 /**
- * Watches for a new topology that has the name of a removed one. Usually it replaces that one, so it gets its dashboard;
- * otherwise each removal would leave a tab behind. A topology that was there before the removal is a different one.
+ * Watches for a new topology that has the name of a removed one. Usually it replaces that one, so it gets its dashboard.
+ * A topology that was there before the removal is a different one.
  * @returns a function that stops watching
  */
 function onSuccessor(
@@ -158,6 +163,27 @@ function onSuccessor(
     }
     const successor = store.topologies.find(({ id, name }) => name === panel.title && !present.includes(id));
     if (successor) act(successor.id);
+  });
+}
+
+/** How long the dashboard of a removed topology waits for a successor, ms. Compose may take a while to bring one up. */
+const LINGER_MS = { created: 3000, discovered: 30_000, address: 3000 } as const;
+
+/** A topology that was never seen, or whose engine is away or was switched, is not known to be removed. */
+function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.WebviewPanel): vscode.Disposable {
+  let origin = store.get(topologyId)?.origin;
+  let timer: NodeJS.Timeout | undefined;
+  const unsubscribe = store.subscribe(() => {
+    const topology = store.get(topologyId);
+    if (topology || !store.listed || store.engine.kind !== 'ready') {
+      origin = topology?.origin;
+      clearTimeout(timer);
+      timer = undefined;
+    } else if (origin) timer ??= setTimeout(() => panel.dispose(), LINGER_MS[origin]);
+  });
+  return new vscode.Disposable(() => {
+    clearTimeout(timer);
+    unsubscribe();
   });
 }
 
@@ -194,6 +220,11 @@ export function homesOn(sessions: EngineSessions, migrations: MigrationSource): 
   return {
     of,
     async find(id) {
+      const { addresses } = sessions;
+      if (addresses && id.startsWith('address:')) {
+        await addresses.monitor.relistAfterwards();
+        return homeOn(addresses);
+      }
       const asking = sessions.all.map((session) => holds(session, id));
       // There is only one engine, so the page need not wait for its answer.
       if (!sessions.several) return of(id);

@@ -344,3 +344,17 @@ test('engine trouble is told with its cause', () => {
   vi.advanceTimersByTime(150);
   expect(panel.sent.at(-1)).toMatchObject({ kind: 'engine', trouble: { args: [{}, 'ECONNRESET'] } });
 });
+
+test('the tab of a removed topology closes, but not one whose engine was switched', () => {
+  const { panels, store } = setUp();
+  panels.open('t1');
+  store.clear();
+  store.setEngine({ kind: 'ready', name: 'other', version: '1' });
+  store.setTopologies([]);
+  vi.advanceTimersByTime(60_000);
+  expect(only(openedPanels).disposed).toBe(false);
+  store.setTopologies([topology]);
+  store.setTopologies([]);
+  vi.advanceTimersByTime(3000);
+  expect(only(openedPanels).disposed).toBe(true);
+});

@@ -24,7 +24,7 @@ export interface HeatView {
 
 /** Undefined if no server has statistics per slot. Only queries the servers while a metric is shown. */
 export function heatView(scene: Scene): HeatView | undefined {
-  const offered = countsPerSlot(scene.snapshot);
+  const offered = scene.snapshot.origin !== 'address' && countsPerSlot(scene.snapshot);
   const { ask, redraw } = scene.act;
   // Servers that others run get no expensive command unasked.
   const shown = chosen ?? (scene.snapshot.origin === 'created' ? 'keys' : 'owners');

@@ -1,0 +1,146 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { decode, type Typed } from '../../domain/console/command-line';
+import { findCommand, type ListedCommand, parseCommandList } from '../../domain/console/command-list';
+import { type KeyStop, type Note, warning } from '../../domain/console/entry';
+import { followUpOf } from '../../domain/console/follow-up';
+import { errorMessage, existing } from '../../domain/failure';
+import { parseInfo } from '../../domain/parse/info';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { observedRole, rootMaster } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
+
+/** How long a replica gets to catch up with a command, ms. */
+const CATCH_UP_MS = 1000;
+
+interface KeyLook {
+  readonly exists: boolean;
+  readonly history: string | undefined;
+  readonly offset: number;
+}
+
+/** Finds out what a console's commands are and did. It only reads, and never on the user's own connections. */
+export class Observer {
+  readonly #monitor: EngineMonitor;
+  /** By node id. The monitor's connections must stay in database 0. */
+  readonly #connections = new Map<string, NodeConnection>();
+  /** By the server's run id. */
+  readonly #lists = new Map<string, readonly ListedCommand[]>();
+  #isClosed = false;
+
+  constructor(monitor: EngineMonitor) {
+    this.#monitor = monitor;
+  }
+
+  /** The commands that a node has; none if it does not tell, in which case the user's command will show why. */
+  async commands(node: NodeSnapshot): Promise<readonly ListedCommand[]> {
+    if (!('server' in node.answer)) return [];
+    const { runId } = node.answer.server;
+    const known = this.#lists.get(runId);
+    if (known) return known;
+    const replies = await this.#ask(node, (connection) =>
+      connection.batch([['COMMAND'], ['COMMAND', 'DOCS']]),
+    );
+    const list = parseCommandList(replies?.[0], replies?.[1]);
+    if (list.length > 0) this.#lists.set(runId, list);
+    return list;
+  }
+
+  /** Which words of a command are keys, according to the server. */
+  async keys(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Buffer[]> {
+    if (!findCommand(await this.commands(node), command.slice(0, 2).map(decode))?.hasKeys) return [];
+    const question = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];
+    const [keys] = (await this.#ask(node, (connection) => connection.batchBytes([question]))) ?? [];
+    return Array.isArray(keys) ? keys.filter((key) => Buffer.isBuffer(key)) : [];
+  }
+
+  /** Whether a node and its replicas have a key. A replica counts only once it has applied all that the node had. */
+  async locate(
+    topology: TopologySnapshot,
+    node: NodeSnapshot,
+    database: number,
+    key: Buffer,
+  ): Promise<KeyStop[]> {
+    const look = (at: NodeSnapshot): Promise<KeyLook | undefined> =>
+      this.#look(at, topology.shape === 'cluster', database, key);
+    const source = await look(node);
+    if (!source) return [{ node: node.name, seen: 'unknown' }];
+    const until = this.#monitor.now() + CATCH_UP_MS;
+    const seenOn = async (replica: NodeSnapshot): Promise<KeyStop['seen']> => {
+      for (; ; await sleep(100)) {
+        const copy = await look(replica);
+        if (!copy) return 'unknown';
+        if (copy.history === source.history && copy.offset >= source.offset)
+          return copy.exists ? 'copied' : 'absent';
+        if (this.#monitor.now() > until) return 'behind';
+      }
+    };
+    const replicas = topology.nodes.filter(
+      (one) =>
+        observedRole(one) === 'replica' && one.id !== node.id && rootMaster(one, topology)?.id === node.id,
+    );
+    return [
+      { node: node.name, seen: source.exists ? 'stored' : 'absent' },
+      ...(await Promise.all(
+        replicas.map(async (replica) => ({ node: replica.name, seen: await seenOn(replica) })),
+      )),
+    ];
+  }
+
+  /** Waits for the effect of a command whose OK is only a promise. @throws Failure */
+  async effect({ words, node: before, topology: { id } }: Typed): Promise<Note | undefined> {
+    const followUp = followUpOf(words);
+    for (const began = this.#monitor.now(); followUp && !this.#isClosed; await sleep(400)) {
+      const topology = await this.#monitor.query(id);
+      const node = existing(topology.nodes.find((one) => one.id === before.id));
+      const { note, patienceMs } = followUp({ words, node, topology }, before);
+      if (this.#monitor.now() - began < patienceMs) continue;
+      return observedRole(node)
+        ? note
+        : warning(text('The effect was not checked: {0}', text('{0} is not responding', node.name)));
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  async #look(
+    node: NodeSnapshot,
+    inCluster: boolean,
+    database: number,
+    key: Buffer,
+  ): Promise<KeyLook | undefined> {
+    const commands = [
+      ['SELECT', `${database}`],
+      ['INFO', 'replication'],
+      ...(inCluster ? [['READONLY'], ['ASKING']] : []),
+      ['EXISTS', key],
+    ];
+    const replies = await this.#ask(node, (connection) => connection.batchBytes(commands));
+    if (!replies || replies.some((reply) => reply instanceof ServerError)) return undefined;
+    const info = parseInfo(String(replies[1]));
+    const offset = Number(info.get('slave_repl_offset') ?? info.get('master_repl_offset'));
+    return { exists: replies.at(-1) === 1, history: info.get('master_replid'), offset };
+  }
+
+  /** Undefined if the node does not answer, which callers show as unknown. */
+  async #ask<T>(node: NodeSnapshot, ask: (connection: NodeConnection) => Promise<T>): Promise<T | undefined> {
+    const target = this.#monitor.targetTo(node.id);
+    if (!target || this.#isClosed) return undefined;
+    let connection = this.#connections.get(node.id);
+    if (connection?.key !== target.key) {
+      connection?.close();
+      connection = new NodeConnection(target);
+      this.#connections.set(node.id, connection);
+    }
+    return ask(connection).catch((error: unknown) => {
+      this.#monitor.log.warn(`console, asking ${node.name}: ${errorMessage(error)}`);
+      return undefined;
+    });
+  }
+}

@@ -1,0 +1,166 @@
+import { type ConsoleEntry, promptOf } from '../../domain/console/entry';
+import { describeNode } from '../../domain/describe';
+import { EXERCISES, LESSONS } from '../../domain/exercise/lessons';
+import { STEPS, type StepId } from '../../domain/exercise/progress';
+import { STEP_CHECKS } from '../../domain/exercise/step-checks';
+import { shortId } from '../../domain/format';
+import type { ExerciseProgress, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { addressOf, hasContainer } from '../../domain/topology';
+import { type Cell, type Document, note, type Section, type SectionPart, stamp } from './document';
+
+/** What a learner has done in one exercise. */
+export interface ExerciseWork {
+  readonly topology: TopologySnapshot;
+  readonly progress: ExerciseProgress;
+  readonly entries: readonly ConsoleEntry[];
+  readonly dockerRun: readonly string[];
+}
+
+/** A longer reply goes into the appendix. */
+const SHORT = { lines: 4, characters: 400 } as const;
+
+/** The learner's steps, commands and containers, one section for each exercise. @param at ms since 1970 */
+export function exerciseDocument(works: readonly ExerciseWork[], at: number): Document {
+  const appendix: ConsoleEntry[] = [];
+  const sections = works.map((work) => exerciseSection(work, appendix));
+  const parts = appendix.flatMap((entry, i): SectionPart[] => [
+    { kind: 'heading', title: text('{0}', `A${i + 1}`) },
+    { kind: 'lines', lines: [commandOf(entry), ...replyOf(entry)] },
+  ]);
+  return {
+    heading: text('Exercise report'),
+    lead: [
+      text(
+        'Saved at {0}. Commands and replies are as recorded; checks and lines that begin with // were added by Topology Lab.',
+        stamp(at),
+      ),
+    ],
+    sections: [...sections, ...(parts.length > 0 ? [{ title: text('Appendix: long replies'), parts }] : [])],
+  };
+}
+
+function exerciseSection(
+  { topology, progress: { shape, done }, entries, dockerRun }: ExerciseWork,
+  appendix: ConsoleEntry[],
+): Section {
+  const steps = byStep(entries, STEPS[shape]);
+  const helped = steps.filter(({ sent }) => sent.some(({ by }) => by === 'lab')).length;
+  const nodes = topology.nodes.filter(hasContainer);
+  return {
+    title: EXERCISES[shape].title,
+    parts: [
+      note(
+        helped > 0
+          ? text(
+              'Steps done: {0} of {1}. Steps in which Do It for Me was used: {2}.',
+              done,
+              steps.length,
+              helped,
+            )
+          : text('Steps done: {0} of {1}.', done, steps.length),
+      ),
+      ...steps.flatMap((step, i) => stepParts(step, i + 1, i < done, appendix)),
+      { kind: 'heading', title: text('Containers') },
+      {
+        kind: 'grid',
+        head: [
+          text('Container'),
+          text('Address'),
+          text('Published port'),
+          text('Role'),
+          text('Container id'),
+        ],
+        rows: nodes.map((node) => {
+          const { name, publishedPort = '', id } = node.container;
+          return [name, addressOf(node) ?? '', `${publishedPort}`, describeNode(node, topology), shortId(id)];
+        }),
+      },
+      note(
+        text(
+          'Topology Lab created these containers. These commands would create them by hand, not yet connected:',
+        ),
+      ),
+      { kind: 'commands', lines: dockerRun },
+    ],
+  };
+}
+
+interface StepWork {
+  readonly id: StepId;
+  readonly sent: ConsoleEntry[];
+  /** By node: two windows may both have recorded the check. */
+  readonly checks: Map<string, ConsoleEntry>;
+}
+
+const LOOKS = /^(info|role|get|dbsize|cluster +(nodes|info|slots)|sentinel +(ckquorum|master|get-master))\b/i;
+
+function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[]): StepWork[] {
+  const steps = ids.map((id): StepWork => ({ id, sent: [], checks: new Map() }));
+  for (const entry of entries) {
+    const index = entry.step ?? 0;
+    const step = steps[index] ?? steps.at(-1);
+    if (entry.by === 'check') step?.checks.set(entry.node, entry);
+    // A step is ticked before the learner has looked at its result.
+    else if (step?.sent.length === 0 && LOOKS.test(entry.line)) (steps[index - 1] ?? step).sent.push(entry);
+    else step?.sent.push(entry);
+  }
+  return steps;
+}
+
+function stepParts(
+  { id, sent, checks }: StepWork,
+  number: number,
+  isDone: boolean,
+  appendix: ConsoleEntry[],
+): SectionPart[] {
+  const { purpose, shows, fields } = STEP_CHECKS[id];
+  const title = text('{0}. {1}', number, LESSONS[id].title);
+  const isUnrecorded = isDone && sent.every(({ line, state }) => state === 'failed' || LOOKS.test(line));
+  const verdict = (): Text => {
+    if (!isDone) return text('This step is not done.');
+    if (checks.size === 0) return text('Check passed, but its replies were not recorded: {0}', shows);
+    return fields ? text('Check passed (replies shortened): {0}', shows) : text('Check passed: {0}', shows);
+  };
+  return [
+    {
+      kind: 'heading',
+      title: sent.some(({ by }) => by === 'lab') ? text('{0} (with Do It for Me)', title) : title,
+    },
+    note(purpose),
+    ...(isUnrecorded
+      ? [
+          note(
+            text('This was done in an earlier step, from a menu, or in a terminal, which is not recorded.'),
+          ),
+        ]
+      : []),
+    { kind: 'lines', lines: sent.flatMap((entry) => entryLines(entry, appendix)) },
+    note(verdict()),
+    { kind: 'lines', lines: [...checks.values()].flatMap((entry) => [commandOf(entry), ...entry.reply]) },
+  ];
+}
+
+function entryLines(entry: ConsoleEntry, appendix: ConsoleEntry[]): Cell[] {
+  const { reply, note, state } = entry;
+  const isLong = reply.length > SHORT.lines || reply.join('').length > SHORT.characters;
+  return [
+    commandOf(entry),
+    ...(isLong
+      ? [remark(text('The reply is in the appendix: {0}', `A${appendix.push(entry)}`))]
+      : replyOf(entry)),
+    ...(note && (note.tone === 'warning' || state === 'failed') ? [remark(note.what)] : []),
+  ];
+}
+
+const remark = (what: Text): Text => text('// {0}', what);
+
+function commandOf(entry: ConsoleEntry): Cell {
+  const line = `${promptOf(entry)} ${entry.line}`;
+  return entry.by === 'lab' ? text('{0}  {1}', line, remark(text('Do It for Me'))) : line;
+}
+
+const replyOf = ({ reply, isCut }: ConsoleEntry): Cell[] => [
+  ...reply,
+  ...(isCut ? [remark(text('The reply was cut here.'))] : []),
+];

@@ -1,0 +1,52 @@
+import { configString } from '../quoting';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+
+/** A command, and where it was typed. */
+export interface Typed {
+  readonly words: readonly string[];
+  readonly node: NodeSnapshot;
+  readonly topology: TopologySnapshot;
+}
+
+/** A quote may open in the middle of a word, but must close at its end. */
+const WORD = /([^ \t"']*)(?:"((?:[^"\\]|\\.)*)"|'((?:\\'|\\(?!')|[^'\\])*)')?(?:[ \t]+|$)/sy;
+
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
+
+const bytesOf = (words: string): number[] => [...new TextEncoder().encode(words)];
+
+export const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+
+/**
+ * Splits a line as redis-cli does; undefined if its quotes do not match. Unlike `configWords`, this keeps bytes that
+ * are not text, and does not guess what a malformed line means.
+ */
+export function splitLine(line: string): Uint8Array[] | undefined {
+  const words: Uint8Array[] = [];
+  const trimmed = line.trim();
+  for (WORD.lastIndex = 0; WORD.lastIndex < trimmed.length; ) {
+    const match = WORD.exec(trimmed);
+    if (!match) return undefined;
+    const [, bare = '', double = '', single = ''] = match;
+    const quoted = [...double.matchAll(/\\x([\da-fA-F]{2})|\\(.)|[^\\]+/gsu)].flatMap(([plain, hex, char]) =>
+      hex ? [Number.parseInt(hex, 16)] : bytesOf(char ? (ESCAPES[char] ?? char) : plain),
+    );
+    words.push(Uint8Array.from([...bytesOf(bare + single.replaceAll("\\'", "'")), ...quoted]));
+  }
+  return words;
+}
+
+/** A line that redis-cli splits into these words. */
+export const joinWords = (words: readonly string[]): string =>
+  words.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : configString(word))).join(' ');
+
+/** Whether a command begins with one of these names, which are in capitals and may have several words. */
+export const isCommand = (words: readonly string[], ...names: readonly string[]): boolean =>
+  names.some((name) => name.split(' ').every((part, i) => words[i]?.toUpperCase() === part));
+
+export const hasOption = (words: readonly string[], ...options: readonly string[]): boolean =>
+  words.slice(1).some((word) => options.includes(word.toUpperCase()));
+
+/** The full names of some subcommands, which are separated by spaces. */
+export const subcommands = (command: string, names: string): string[] =>
+  names.split(' ').map((name) => `${command} ${name}`);

@@ -1,0 +1,345 @@
+import { closestWord } from '../closest-word';
+import { dataNodes, sentinelNodes, viewsOf } from '../exercise/progress';
+import { keySlot } from '../slots/key-slot';
+import { slotOwners } from '../slots/slot-owners';
+import { SLOT_COUNT } from '../slots/slot-ranges';
+import { text } from '../text';
+import { masterOf, observedRole, ownSlots, rightfulMaster, rootMaster, selfPeer } from '../topology';
+import { addressWords, meantNode, nodeWithId, redirectionIn } from './addresses';
+import { isCommand, joinWords, type Typed } from './command-line';
+import { findCommand, type ListedCommand } from './command-list';
+import { type Note, warning } from './entry';
+
+/** A command that a server has rejected, without its passwords. */
+export interface Rejected extends Typed {
+  readonly line: string;
+  readonly error: string;
+  readonly keys: readonly string[];
+  readonly list: readonly ListedCommand[];
+}
+
+type Explanation = (rejected: Rejected) => Note | undefined;
+
+/** Why a command was rejected, and what to type instead; undefined if we know no more than the server says. */
+export function explainError(rejected: Rejected): Note | undefined {
+  for (const explain of [byCode, forShell, slots, replicate, address, wrongKindOfNode, sentinel, spelling]) {
+    const note = explain(rejected);
+    if (note) return note;
+  }
+  return undefined;
+}
+
+const byCode: Explanation = (rejected) => {
+  const { error, node, topology, line, keys } = rejected;
+  const moved = redirectionIn(error, node, topology);
+  if (moved) {
+    const there = moved.to?.name ?? moved.address;
+    return moved.kind === 'ASK'
+      ? warning(
+          text('Slot {0} is moving to {1}: send ASKING there, and then this command.', moved.slot, there),
+          moved.to,
+          'ASKING',
+        )
+      : warning(
+          text('The key is in slot {0}, which {1} serves: send the command there.', moved.slot, there),
+          moved.to,
+          line,
+        );
+  }
+  switch (error.split(' ', 1)[0]) {
+    case 'CROSSSLOT':
+      return crossSlot(rejected);
+    case 'CLUSTERDOWN':
+      return clusterDown(rejected);
+    case 'READONLY': {
+      const master = rootMaster(node, topology);
+      return warning(
+        text('{0} is a replica, and only its master takes writes.', node.name),
+        master === node ? undefined : master,
+        line,
+      );
+    }
+    case 'NOAUTH':
+      return warning(text('{0} requires a password: type AUTH and the password.', node.name), node, 'AUTH ');
+    case 'WRONGPASS':
+      return warning(text('The password is wrong, or belongs to a user whose name must come before it.'));
+    case 'NOPERM':
+      return warning(text('The user of this connection lacks a permission.'), node, 'ACL WHOAMI');
+    case 'WRONGTYPE':
+      return warning(
+        text('The key holds another type of value than this command works on.'),
+        node,
+        keys[0] && joinWords(['TYPE', keys[0]]),
+      );
+    case 'OOM':
+      return warning(
+        text('{0} has reached its memory limit: delete keys, or raise maxmemory.', node.name),
+        node,
+        'INFO memory',
+      );
+    case 'NOREPLICAS':
+      return warning(
+        text('Fewer replicas are in sync than min-replicas-to-write demands.'),
+        node,
+        'INFO replication',
+      );
+    case 'MASTERDOWN':
+      return warning(
+        text('{0} has lost its master, and is set not to serve stale data.', node.name),
+        node,
+        'INFO replication',
+      );
+    case 'TRYAGAIN':
+      return warning(
+        text('The slot is moving, and only some of these keys have arrived: try again shortly.'),
+        node,
+        line,
+      );
+    case 'EXECABORT':
+      return warning(
+        text('A command after MULTI was rejected, so none was executed: begin again.'),
+        node,
+        'MULTI',
+      );
+    default:
+      return undefined;
+  }
+};
+
+function crossSlot({ keys, words, node }: Rejected): Note {
+  if (new Set(keys.map(keySlot)).size < 2)
+    return warning(
+      text('All keys of a command or transaction must be in one slot: give their names the same {tag}.'),
+    );
+  const found = [...new Set(keys.map(keySlot))];
+  const tagged = words.map((word, i) => (i > 0 && keys.includes(word) ? `{tag}${word}` : word));
+  // If a value equals a key, we cannot tell which of the two to change.
+  const isCertain = tagged.filter((word, i) => word !== words[i]).length === keys.length;
+  return warning(
+    text(
+      'These keys are in different slots ({0}): use one command for each, or names with the same {tag}, which alone decides the slot.',
+      [...found.slice(0, 4), ...(found.length > 4 ? ['…'] : [])].join(', '),
+    ),
+    node,
+    isCertain ? joinWords(tagged) : undefined,
+  );
+}
+
+function clusterDown({ node, topology }: Rejected): Note {
+  const assigned = node.answer.kind === 'data' ? node.answer.cluster?.slotsAssigned : undefined;
+  if (assigned !== undefined && assigned < SLOT_COUNT)
+    return warning(
+      text(
+        '{0} knows an owner for only {1} of the 16384 slots: join all nodes with CLUSTER MEET, and assign the rest with CLUSTER ADDSLOTSRANGE.',
+        node.name,
+        assigned,
+      ),
+    );
+  const { unservedCount } = slotOwners(topology);
+  return warning(
+    unservedCount > 0
+      ? text(
+          'No responding master serves {0} slots: start their master, or wait for a replica to take over.',
+          unservedCount,
+        )
+      : text(
+          '{0} does not reach all masters, or the cluster has only just come up: check, and try again.',
+          node.name,
+        ),
+    node,
+    'CLUSTER INFO',
+  );
+}
+
+/** Lines that were copied from a tutorial, or typed with a Chinese input method. */
+const forShell: Explanation = ({ words, line, error, node, topology }) => {
+  const plain = line.normalize('NFKC').replace(/[“”]/g, '"').replaceAll('。', '.');
+  if (plain !== line && /unknown (sub)?command|invalid|not an integer/i.test(error))
+    return warning(
+      text('The line has full-width characters or curly quotes, which a server takes literally.'),
+      node,
+      plain,
+    );
+  if (!/unknown command/i.test(error)) return undefined;
+  if (words[0]?.endsWith('>'))
+    return warning(text('The prompt is not part of the command.'), node, joinWords(words.slice(1)));
+  if (!isCommand(words, 'DOCKER', 'REDIS-CLI', 'VALKEY-CLI', 'SUDO', '$')) return undefined;
+  const [, options = '', rest] = /-cli((?: +(?:-[hpa] +\S+|-c))*) +([a-z].*?)(?: +# .*)?$/i.exec(line) ?? [];
+  const port = /-p +(\d+)/.exec(options)?.[1];
+  return warning(
+    text('This line is for a shell; here, type only what you would type into redis-cli.'),
+    (port && meantNode(topology, port)) || node,
+    rest,
+  );
+};
+
+const slots: Explanation = ({ words, error, node, topology, list }) => {
+  const [, verb, given = ''] = /^(?:cluster )?(add|del)slots(?:range)? (.*)/i.exec(words.join(' ')) ?? [];
+  if (!verb || topology.shape !== 'cluster') return undefined;
+  const ranges = given.split(' ').map((word) => /^[{[]?(\d+)(?:(?:\.{2,3}|[-–])(\d+))?[}\]]?$/.exec(word));
+  if (ranges.every(Boolean) && ranges.some((range) => range?.[2])) {
+    const name = `CLUSTER ${verb.toUpperCase()}SLOTSRANGE`;
+    if (list.length > 0 && !list.some((command) => command.name === name))
+      return warning(
+        text(
+          'This version takes no ranges. Pass ADDSLOTS to redis-cli as arguments in Bash, which expands the braces.',
+        ),
+      );
+    return warning(
+      given.includes('{')
+        ? text(
+            'Only a shell such as Bash expands {0} into numbers; {1} takes the first and the last slot.',
+            given,
+            name,
+          )
+        : text('{0} takes the first and the last slot as two words.', name),
+      node,
+      [name, ...ranges.flatMap((range) => [range?.[1], range?.[2] ?? range?.[1]])].join(' '),
+    );
+  }
+  if (/out of range slot/.test(error)) return warning(text('Slots are whole numbers from 0 to 16383.'));
+  const busy = /Slot (\d+) is already busy/.exec(error)?.[1];
+  return busy === undefined
+    ? undefined
+    : warning(
+        text(
+          'Slot {0} already has an owner, so none of these slots was assigned; a range includes both its ends.',
+          busy,
+        ),
+        node,
+        'CLUSTER NODES',
+      );
+};
+
+const replicate: Explanation = ({ words, error, node, topology }) => {
+  if (/not allowed in cluster mode/.test(error) && isCommand(words, 'REPLICAOF', 'SLAVEOF')) {
+    const master = meantNode(topology, words[1] ?? '', Number(words[2]));
+    const id = master && selfPeer(master)?.id;
+    return warning(
+      text('In a cluster, a replica names its master by id, with CLUSTER REPLICATE.'),
+      node,
+      id && `CLUSTER REPLICATE ${id}`,
+    );
+  }
+  const [, , given, port] = words;
+  if (!isCommand(words, 'CLUSTER REPLICATE') || !given || topology.shape !== 'cluster') return undefined;
+  const master = nodeWithId(topology, given);
+  if (!master) {
+    const meant = meantNode(topology, given, port ? Number(port) : undefined);
+    const id = meant && selfPeer(meant)?.id;
+    return warning(
+      text('No responding node has that id; CLUSTER MYID on the master shows its 40 characters.'),
+      node,
+      id ? `CLUSTER REPLICATE ${id}` : 'CLUSTER NODES',
+    );
+  }
+  if (/Unknown node/.test(error))
+    return warning(
+      text('{0} has not met {1} yet: introduce them, then try again.', node.name, master.name),
+      node,
+      `CLUSTER MEET ${addressWords(master)}`,
+    );
+  if (/myself/.test(error))
+    return warning(text('That is the id of {0} itself: type this on the future replica.', node.name));
+  if (/only replicate a/.test(error) && observedRole(master) === 'replica') {
+    const root = masterOf(master, topology);
+    const id = root && selfPeer(root)?.id;
+    return warning(
+      text('{0} is itself a replica, and a cluster allows no chains.', master.name),
+      node,
+      id && `CLUSTER REPLICATE ${id}`,
+    );
+  }
+  return /must be empty/.test(error) && ownSlots(node).length > 0
+    ? warning(text('{0} has slots, so it must stay a master: choose a node without any.', node.name))
+    : undefined;
+};
+
+const address: Explanation = ({ words, error, node, topology }) => {
+  const at = isCommand(words, 'REPLICAOF', 'SLAVEOF')
+    ? 1
+    : isCommand(words, 'CLUSTER MEET')
+      ? 2
+      : isCommand(words, 'SENTINEL MONITOR')
+        ? 3
+        : -1;
+  const host = words[at];
+  if (!host || !/wrong number|invalid.*(address|port)|resolve/i.test(error)) return undefined;
+  const meant = meantNode(topology, host, Number(words[at + 1]));
+  if (!meant || words.slice(at, at + 2).join(' ') === addressWords(meant)) return undefined;
+  const rest = words.slice(at + (host.includes(':') ? 1 : 2));
+  return warning(
+    text('Give the IP address and the port of {0} as two words.', meant.name),
+    node,
+    joinWords([...words.slice(0, at), ...addressWords(meant).split(' '), ...rest]),
+  );
+};
+
+const wrongKindOfNode: Explanation = ({ words, line, error, node, topology, list }) => {
+  if (/cluster support disabled/.test(error))
+    return warning(text('{0} is not a cluster node, so it has no CLUSTER commands.', node.name));
+  if (/SELECT is not allowed/.test(error)) return warning(text('This cluster has only database 0.'));
+  if (!/unknown command/i.test(error)) return undefined;
+  if (isCommand(words, 'SENTINEL'))
+    return warning(text('Only sentinels have SENTINEL commands.'), sentinelNodes(topology)[0], line);
+  if (node.intended !== 'sentinel' || closestWord(words[0] ?? '', ['SENTINEL'])) return undefined;
+  if (!isCommand(words, 'SET') && findCommand(list, ['SENTINEL', ...words])?.name.includes(' '))
+    return undefined;
+  return warning(
+    text('{0} is a sentinel, which stores no keys and has few commands.', node.name),
+    rightfulMaster(topology) ?? dataNodes(topology)[0],
+    line,
+  );
+};
+
+const sentinel: Explanation = ({ words, error, node }) => {
+  if (/Duplicate.* name/.test(error))
+    return warning(
+      text('{0} already monitors a master under this name: remove that first.', node.name),
+      node,
+      joinWords(['SENTINEL', 'REMOVE', ...words.slice(2, 3)]),
+    );
+  if (
+    /unknown.*subcommand/i.test(error) &&
+    /^sentinel (down-after-milliseconds|failover-timeout|parallel-syncs) /i.test(words.join(' '))
+  ) {
+    const [, option = '', name = '', ...values] = words;
+    return warning(
+      text('That is a line for sentinel.conf; a running sentinel takes SENTINEL SET.'),
+      node,
+      joinWords(['SENTINEL', 'SET', name, option, ...values]),
+    );
+  }
+  if (!/No such (master|primary)/.test(error)) return undefined;
+  const name = viewsOf(node)[0]?.masterName;
+  return name === undefined
+    ? warning(text('{0} monitors nothing yet: begin with SENTINEL MONITOR.', node.name))
+    : warning(
+        text('{0} knows its master as “{1}”.', node.name, name),
+        node,
+        joinWords(words.map((word, i) => (i === 2 ? name : word))),
+      );
+};
+
+const spelling: Explanation = ({ words, error, node, list }) => {
+  const found = findCommand(list, words);
+  if (/wrong number of arguments|syntax error/.test(error) && found?.syntax)
+    return warning(text('Usage: {0}', `${found.name} ${found.syntax}`));
+  if (!/unknown (sub)?command/i.test(error)) return undefined;
+  const names = list.map(({ name }) => name);
+  const count = found ? 2 : 1;
+  const typed = words.slice(0, count).join(' ').toUpperCase();
+  const meant =
+    names.find((name) => [`CLUSTER ${typed}`, `SENTINEL ${typed}`].includes(name)) ??
+    closestWord(
+      typed,
+      names.filter((name) => name.split(' ').length === count),
+    );
+  return meant
+    ? warning(
+        text('{0} has no such command; the closest is {1}.', node.name, meant),
+        node,
+        joinWords([...meant.split(' '), ...words.slice(count)]),
+      )
+    : undefined;
+};

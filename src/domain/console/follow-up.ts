@@ -1,0 +1,204 @@
+import { knows, sentinelNodes, viewsOf } from '../exercise/progress';
+import type { NodeSnapshot } from '../snapshot';
+import { type Text, text } from '../text';
+import { masterOf, nodeAt, observedRole, rootMaster, sentinelsMaster } from '../topology';
+import { addressWords, wrongAddress } from './addresses';
+import { hasOption, isCommand, joinWords, type Typed } from './command-line';
+import { info, type Note, warning } from './entry';
+
+/** What has come of a command so far. */
+export interface Effect {
+  readonly note: Note;
+  /** How long after the command to hope for better before the note is shown, ms. */
+  readonly patienceMs: number;
+}
+
+/** @param before the node as it was when the command was sent */
+type FollowUp = (now: Typed, before: NodeSnapshot) => Effect;
+
+const USUAL_MS = 12_000;
+
+/** An address that looks wrong gets a chance too: it may lead somewhere that we do not know. */
+const DOUBTFUL_MS = 2000;
+
+const settled = (note: Note): Effect => ({ note, patienceMs: 0 });
+
+/** How to tell the effect of a command whose OK only means that the server will try; undefined for other commands. */
+export function followUpOf(words: readonly string[]): FollowUp | undefined {
+  const is = (...names: string[]): boolean => isCommand(words, ...names);
+  if (is('CLUSTER MEET')) return meet;
+  if (is('REPLICAOF', 'SLAVEOF', 'CLUSTER REPLICATE')) return hasOption(words, 'ONE') ? promotion : link;
+  if (is('SENTINEL MONITOR') || (is('SENTINEL SET') && hasOption(words, 'QUORUM'))) return monitor;
+  if (is('CLUSTER FAILOVER')) return promotion;
+  if (is('FAILOVER') && !hasOption(words, 'ABORT')) return link;
+  if (is('SENTINEL FAILOVER')) return sentinelFailover;
+  if (is('CLUSTER ADDSLOTS') && words.length === 4 && Number(words[3]) - Number(words[2]) > 100)
+    return twoSlots;
+  return undefined;
+}
+
+/** @param commands what to type if another node was meant, and otherwise */
+function unreached(
+  { node, topology }: Typed,
+  host: string,
+  port: number,
+  commands: { readonly correct: (address: string) => string; readonly inspect: string },
+): Effect {
+  const wrong = wrongAddress(topology, node, host, port);
+  const there = nodeAt(topology, host, port);
+  const silence = there && !observedRole(there) ? text('{0} is not responding', there.name) : undefined;
+  const why: Text = wrong?.why ?? silence ?? text('the findings or its log may say why');
+  return {
+    note: warning(
+      text('Despite the OK, {0} has not connected to {1}: {2}.', node.name, `${host}:${port}`, why),
+      node,
+      wrong?.meant ? commands.correct(addressWords(wrong.meant)) : commands.inspect,
+    ),
+    patienceMs: wrong ? DOUBTFUL_MS : USUAL_MS,
+  };
+}
+
+const meet: FollowUp = (now) => {
+  const { words, node, topology } = now;
+  const [host, port] = [words[2] ?? '', Number(words[3])];
+  const other = nodeAt(topology, host, port);
+  const peers = node.answer.kind === 'data' ? (node.answer.cluster?.peers ?? []) : [];
+  const isListed = peers.some(
+    (peer) =>
+      peer.ip === host && peer.port === port && !peer.flags.some((flag) => /^(handshake|myself)$/.test(flag)),
+  );
+  if (isListed || (other && other !== node && knows(node, other)))
+    return settled(info(text('{0} now knows {1}.', node.name, other?.name ?? `${host}:${port}`)));
+  return unreached(now, host, port, {
+    correct: (address) => `CLUSTER MEET ${address}`,
+    inspect: 'CLUSTER NODES',
+  });
+};
+
+const link: FollowUp = (now) => {
+  const { words, node, topology } = now;
+  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  if (facts?.role !== 'replica')
+    return {
+      note: warning(text('Despite the OK, {0} is not a replica.', node.name), node, 'INFO replication'),
+      patienceMs: USUAL_MS,
+    };
+  const { masterHost, masterPort } = facts;
+  const master = masterOf(node, topology);
+  const name = master?.name ?? `${masterHost}:${masterPort}`;
+  const correct = (address: string): string =>
+    topology.shape === 'cluster' ? 'CLUSTER NODES' : `REPLICAOF ${address}`;
+  // A later command must not make this one look right.
+  if (
+    isCommand(words, 'REPLICAOF', 'SLAVEOF') &&
+    (words[1]?.toLowerCase() !== masterHost.toLowerCase() || Number(words[2]) !== masterPort)
+  )
+    return {
+      note: info(text('{0} has since been given another master.', node.name)),
+      patienceMs: DOUBTFUL_MS,
+    };
+  if (facts.syncInProgress)
+    return {
+      note: info(text('{0} has begun to copy the data of {1}.', node.name, name)),
+      patienceMs: USUAL_MS,
+    };
+  if (facts.link !== 'up')
+    return unreached(now, masterHost, masterPort, { correct, inspect: 'INFO replication' });
+  if (master && observedRole(master) === 'replica') {
+    const root = rootMaster(node, topology);
+    const what = text(
+      '{0} replicates {1}, which is itself a replica, instead of the master.',
+      node.name,
+      name,
+    );
+    return { note: warning(what, node, root && correct(addressWords(root))), patienceMs: DOUBTFUL_MS };
+  }
+  return settled(info(text('{0} now replicates {1}.', node.name, name)));
+};
+
+const promotion: FollowUp = ({ node, topology }) => {
+  if (observedRole(node) !== 'master')
+    return {
+      note: warning(
+        text(
+          'Despite the OK, {0} is not a master: it needs its own master and a majority of all masters to respond.',
+          node.name,
+        ),
+      ),
+      patienceMs: USUAL_MS,
+    };
+  const chosen = sentinelsMaster(topology);
+  return settled(
+    chosen && chosen !== node
+      ? warning(
+          text(
+            'The sentinels still call {0} master, and will undo this: use SENTINEL FAILOVER.',
+            chosen.name,
+          ),
+        )
+      : info(text('{0} is now a master.', node.name)),
+  );
+};
+
+const monitor: FollowUp = (now) => {
+  const { words, node, topology } = now;
+  const name = words[2] ?? '';
+  const view = viewsOf(node).find(({ masterName }) => masterName === name);
+  if (
+    !view ||
+    (isCommand(words, 'SENTINEL MONITOR') &&
+      /^[\d.]+$/.test(words[3] ?? '') &&
+      `${view.masterIp} ${view.masterPort}` !== words.slice(3, 5).join(' '))
+  )
+    return { note: info(text('{0} no longer monitors that address.', node.name)), patienceMs: DOUBTFUL_MS };
+  const remove = joinWords(['SENTINEL', 'REMOVE', name]);
+  const correct = (address: string): string =>
+    `${remove}\n${joinWords(['SENTINEL', 'MONITOR', name])} ${address} ${view.quorum}`;
+  if (!view.masterRunId) return unreached(now, view.masterIp, view.masterPort, { correct, inspect: remove });
+  const master = nodeAt(topology, view.masterIp, view.masterPort);
+  if (master && observedRole(master) === 'replica') {
+    const root = rootMaster(master, topology);
+    const what = text('{0} monitors {1}, which is a replica, instead of the master.', node.name, master.name);
+    return settled(warning(what, node, root ? correct(addressWords(root)) : remove));
+  }
+  const count = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);
+  return settled(
+    view.quorum > count
+      ? warning(
+          text(
+            '{0} has a quorum of {1}, which {2} sentinels can never reach.',
+            node.name,
+            view.quorum,
+            count,
+          ),
+          node,
+          joinWords(['SENTINEL', 'SET', name, 'quorum', `${Math.floor(count / 2) + 1}`]),
+        )
+      : info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)),
+  );
+};
+
+const sentinelFailover: FollowUp = ({ words, node, topology }, before) => {
+  const [old, view] = [before, node].map((one) =>
+    viewsOf(one).find(({ masterName }) => masterName === words[2]),
+  );
+  const master = view && nodeAt(topology, view.masterIp, view.masterPort);
+  const hasChanged = old?.masterIp !== view?.masterIp || old?.masterPort !== view?.masterPort;
+  return hasChanged && master && observedRole(master) === 'master'
+    ? settled(info(text('{0} is now a master.', master.name)))
+    : {
+        note: warning(text('Despite the OK, the failover has not finished; Activity shows how far it is.')),
+        patienceMs: 2 * USUAL_MS,
+      };
+};
+
+const twoSlots: FollowUp = ({ words, node }) => {
+  const [first, last] = [Number(words[2]), Number(words[3])];
+  return settled(
+    warning(
+      text('This assigned only the two slots {0} and {1}, not those between them.', first, last),
+      node,
+      `CLUSTER ADDSLOTSRANGE ${first + 1} ${last - 1}`,
+    ),
+  );
+};

@@ -1,0 +1,99 @@
+import { randomUUID } from 'node:crypto';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import type { Engine } from '../docker/engine';
+import { LABEL, writeTopologyLabels } from '../docker/labels';
+import { createVolume, listTopologyVolumes, removeVolume } from '../docker/volumes';
+import { type ConsoleEntry, isConsoleEntry, uniteEntries } from '../domain/console/entry';
+import { Failure } from '../domain/failure';
+import type { TopologySnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
+
+/** The most that a label holds, characters. */
+const MOST_CHARACTERS = 250_000;
+
+/** No transcript is larger when unpacked, bytes. */
+const MOST_BYTES = 64 * 1024 * 1024;
+
+interface StoredTranscript {
+  readonly entries: readonly ConsoleEntry[];
+  readonly volumes: readonly string[];
+  /** Whether the topology has any other volume. */
+  readonly exists: boolean;
+}
+
+/** What all windows have recorded during a topology's exercise. @throws Failure */
+export async function readTranscript(engine: Engine, topologyId: string): Promise<StoredTranscript> {
+  const rows = (await listTopologyVolumes(engine)).filter(
+    ({ labels }) => labels[LABEL.topology] === topologyId,
+  );
+  const read = rows.flatMap(({ name, labels }) => {
+    const entries = unpack(labels[LABEL.transcript]);
+    return entries ? [{ name, entries }] : [];
+  });
+  return {
+    entries: uniteEntries(
+      [],
+      read.flatMap(({ entries }) => entries),
+    ),
+    volumes: read.map(({ name }) => name),
+    exists: rows.length > read.length,
+  };
+}
+
+/**
+ * Adds entries to the stored ones, in the way of timeline-volumes.ts: a new volume gets all entries before the volumes
+ * that were read are removed, so neither a crash nor another window loses any.
+ * @throws Failure
+ */
+export async function writeTranscript(
+  engine: Engine,
+  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
+  more: readonly ConsoleEntry[],
+): Promise<void> {
+  const { entries, volumes, exists } = await readTranscript(engine, id);
+  if (!exists) return;
+  await createVolume(engine, {
+    name: `${name}-${id.slice(0, 8)}-transcript-${randomUUID().slice(0, 8)}`,
+    labels: {
+      ...writeTopologyLabels({ topology: id, name }),
+      [LABEL.transcript]: pack(uniteEntries(entries, more)),
+    },
+  });
+  // The topology may have been removed meanwhile.
+  const after = await readTranscript(engine, id);
+  for (const volume of after.exists ? volumes : after.volumes) await removeVolume(engine, volume);
+}
+
+/** If space is short, long replies are cut rather than any command left out. */
+function pack(entries: readonly ConsoleEntry[]): string {
+  for (const most of [Number.POSITIVE_INFINITY, 4000, 400]) {
+    const json = JSON.stringify(entries.map((entry) => shortened(entry, most)));
+    const packed = deflateRawSync(json).toString('base64');
+    if (packed.length <= MOST_CHARACTERS && Buffer.byteLength(json) <= MOST_BYTES) return packed;
+  }
+  throw new Failure(text('The transcript is full'));
+}
+
+function shortened(entry: ConsoleEntry, most: number): ConsoleEntry {
+  const reply = entry.reply.join('\n');
+  return {
+    ...entry,
+    // No other window will finish the check.
+    ...(entry.state === 'checking' && { state: 'done' }),
+    ...(reply.length > most && { reply: reply.slice(0, most).split('\n'), isCut: true }),
+    ...(entry.line.length > most && { line: `${entry.line.slice(0, most)}…` }),
+  };
+}
+
+/** Anyone can write labels, so invalid ones yield undefined, never an error. */
+function unpack(packed: string | undefined): ConsoleEntry[] | undefined {
+  if (packed === undefined) return undefined;
+  try {
+    const json = inflateRawSync(Buffer.from(packed, 'base64'), { maxOutputLength: MOST_BYTES });
+    const entries: unknown = JSON.parse(json.toString());
+    return Array.isArray(entries) && entries.every(isConsoleEntry) ? entries : undefined;
+  } catch {
+    // Not written by this version.
+    return undefined;
+  }
+}

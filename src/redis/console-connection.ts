@@ -1,0 +1,145 @@
+import type { Duplex } from 'node:stream';
+import { decode, hasOption, isCommand } from '../domain/console/command-line';
+import type { TypedReply } from '../domain/console/print-reply';
+import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
+import { OWN_CLIENT_NAME } from '../domain/parse/client-list';
+import { text } from '../domain/text';
+import type { Target } from './dial';
+import { openClient } from './open-client';
+import { ConnectionLost, isReplyError, ServerError, within } from './reply';
+import { type ReadReply, ReplyReader } from './reply-reader';
+
+const OPEN_MS = 3000;
+
+/** A connection for a user's own commands, which may take any time and may change the connection's state. */
+export class ConsoleConnection {
+  #stream: Duplex | undefined;
+  #database = 0;
+  /** The commands since MULTI. */
+  #queued: (readonly string[])[] | undefined;
+  #isWatching = false;
+  #hasOwnLogin = false;
+
+  get database(): number {
+    return this.#database;
+  }
+
+  /** What redis-cli adds to its prompt. */
+  get mode(): string {
+    return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
+  }
+
+  /** Whether a command could mean something else on another connection to the same database. */
+  get hasState(): boolean {
+    return this.#queued !== undefined || this.#isWatching || this.#hasOwnLogin;
+  }
+
+  /**
+   * Connects unless it is connected, and selects the same database as before.
+   * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openClient`
+   */
+  async open(target: Target): Promise<void> {
+    if (this.#stream?.writable && this.#stream.readable) return;
+    this.close();
+    if (this.hasState) {
+      this.#reset();
+      throw new Failure(
+        text('The connection to {0} has ended, and with it your MULTI, WATCH or AUTH', target.name),
+      );
+    }
+    const named = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
+    const { redis, stream } = await openClient(named, OPEN_MS).catch((error: unknown) => {
+      // The user may know the password that we do not.
+      if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
+      return openClient({ ...named, login: async () => undefined }, OPEN_MS);
+    });
+    try {
+      // After this reply, none is outstanding. A server that refuses PING will tell the user why.
+      await within(OPEN_MS, this.#database === 0 ? redis.ping() : redis.select(this.#database));
+    } catch (error) {
+      if (!isReplyError(error) || this.#database !== 0) {
+        if (isReplyError(error)) this.#database = 0;
+        stream.destroy();
+        throw error;
+      }
+    }
+    stream.removeAllListeners('data');
+    // It keeps flowing between commands, so that its end is noticed.
+    this.#stream = stream.on('data', () => {}).resume();
+  }
+
+  /**
+   * Sends a command exactly once. Canceling closes the connection, which ends a blocking command on the server.
+   * @throws ConnectionLost, NotRedis, Cancelled
+   */
+  async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ReadReply> {
+    throwIfCancelled(signal);
+    const stream = this.#stream;
+    if (!stream?.writable) throw new ConnectionLost('connection lost');
+    try {
+      const read = await exchange(stream, command, signal);
+      this.#track(command.map(decode), read.reply);
+      return read;
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#stream?.destroy();
+    this.#stream = undefined;
+  }
+
+  #reset(): void {
+    this.#queued = undefined;
+    this.#isWatching = false;
+    this.#hasOwnLogin = false;
+  }
+
+  #track(words: readonly string[], reply: TypedReply | undefined): void {
+    const is = (...names: string[]): boolean => isCommand(words, ...names);
+    const queued = this.#queued;
+    if (queued && (is('EXEC') || (is('DISCARD') && reply?.kind !== 'error'))) {
+      this.#queued = undefined;
+      this.#isWatching = false;
+      if (reply?.kind === 'array')
+        for (const [i, command] of queued.entries()) this.#track(command, reply.items[i]);
+    } else if (reply?.kind === 'error') return;
+    else if (is('RESET', 'QUIT')) {
+      this.#reset();
+      this.#database = 0;
+      // RESET also takes away our login and the connection's name.
+      this.close();
+    } else if (queued) queued.push(words);
+    else if (is('MULTI')) this.#queued = [];
+    else if (is('SELECT')) this.#database = Number(words[1]);
+    else if (is('WATCH', 'UNWATCH')) this.#isWatching = is('WATCH');
+    else if (is('AUTH') || (is('HELLO') && hasOption(words, 'AUTH'))) this.#hasOwnLogin = true;
+  }
+}
+
+function exchange(stream: Duplex, command: readonly Uint8Array[], signal: AbortSignal): Promise<ReadReply> {
+  let stopListening = (): void => {};
+  return new Promise<ReadReply>((resolve, reject) => {
+    const reader = new ReplyReader();
+    const onData = (chunk: Buffer): void => {
+      try {
+        const read = reader.read(chunk);
+        if (read) resolve(read);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const onEnd = (): void => reject(new ConnectionLost('connection lost'));
+    const onAbort = (): void => reject(new Cancelled());
+    stream.on('data', onData).on('end', onEnd).on('close', onEnd);
+    signal.addEventListener('abort', onAbort);
+    stopListening = () => {
+      stream.off('data', onData).off('end', onEnd).off('close', onEnd);
+      signal.removeEventListener('abort', onAbort);
+    };
+    const words = command.flatMap((word) => [Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]);
+    stream.write(Buffer.concat([Buffer.from(`*${command.length}\r\n`), ...words]));
+  }).finally(() => stopListening());
+}

@@ -1,0 +1,34 @@
+import { type Confirm, ConsoleSession } from '../../app/console/session';
+import { transcriptOf } from '../../monitor/transcript';
+import type { ConsoleCall } from '../../protocol';
+import type { CommandContext } from '../command-context';
+import { confirm } from '../commands/confirm';
+import { t } from '../localize';
+
+/** The consoles of open dashboards, by topology id. */
+const sessions = new Map<string, ConsoleSession>();
+
+const ask: Confirm = (title, remarks) => confirm({ title, remarks, lines: [] }, t('Run Command'));
+
+/** @throws Failure */
+export async function runConsoleCall(
+  context: CommandContext,
+  topologyId: string,
+  call: ConsoleCall,
+): Promise<unknown> {
+  const session = sessions.get(topologyId) ?? new ConsoleSession(context, topologyId, ask);
+  sessions.set(topologyId, session);
+  switch (call.action) {
+    case 'replay':
+      return transcriptOf(context.monitor, topologyId).replay();
+    case 'commands':
+      return session.commands(call.node);
+    case 'run':
+      return (await session.run(call.node, call.line)).state !== 'failed';
+    case 'cancel':
+      return session.cancel();
+    case 'close':
+      sessions.delete(topologyId);
+      return session.close();
+  }
+}

@@ -1,0 +1,167 @@
+import { execFileSync } from 'node:child_process';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { applicationOn } from '../../../src/app/application';
+import { findCommand } from '../../../src/domain/console/command-list';
+import { text } from '../../../src/domain/text';
+import { containerOf } from '../../../src/domain/topology';
+import { Bed, work } from '../create/bed';
+import { ByHand } from '../discovery/by-hand';
+import { PATIENCE, Typist } from './typist';
+
+const PASSWORD = 'first-s3cret';
+
+describe.each([
+  ['redis:7.0', false],
+  ['valkey/valkey:9.1', true],
+])('the console on %s, TLS: %s', (image, tls) => {
+  const bed = new Bed();
+  const app = applicationOn(bed.monitor, 'test', '0');
+  let me: Typist;
+  const onMaster = (line: string): Promise<unknown> => bed.run(me.node(0), ...line.split(' '));
+  const seen = async (line: string): Promise<unknown> =>
+    (await me.type(0, line)).path?.stops.map((stop) => stop.seen);
+
+  beforeAll(async () => {
+    const spec = await bed.spec('replication', image, { replicas: 1, auth: 'password', tls });
+    me = new Typist(app, (await bed.create(spec, { password: PASSWORD })).id);
+  });
+  afterAll(async () => {
+    me.session.close();
+    await bed.dispose();
+    await app.close();
+  });
+
+  test('reads lines and prints replies as redis-cli does', async () => {
+    const lines = [
+      String.raw`SET "k\xff" "你好\n\x00\"\\"`,
+      String.raw`GET "k\xff"`,
+      String.raw`ECHO a'b\'c\d'`,
+      'ECHO OK',
+      'ECHO ""',
+      'GET nothing',
+      'KEYS nothing',
+      'SET n 9223372036854775806',
+      'INCR n',
+      'LPOP n',
+      `EVAL "return {1,{2,{'x',{}},false},{ok='FINE'},{err='BAD one'},5,6,7,8,9,{10,11}}" 0`,
+      'MULTI',
+      'PING',
+      'EXEC',
+      'INFO cluster',
+    ];
+    const ours: string[] = [];
+    for (const line of lines) ours.push(...(await me.type(0, line)).reply);
+    const cli = [
+      'redis-cli',
+      '--no-raw',
+      '-p',
+      `${me.node(0).port}`,
+      ...(tls ? ['--tls', '--insecure'] : []),
+    ];
+    const input = [`AUTH ${PASSWORD}`, ...lines, ''].join('\n');
+    const theirs = execFileSync('docker', ['exec', '-i', containerOf(me.node(0)).name, ...cli], { input });
+    expect(['OK', ...ours]).toEqual(String(theirs).trimEnd().split(/\r?\n/));
+  });
+
+  test('has the server’s commands, and explains errors with what works instead', async () => {
+    const list = await me.session.commands(me.node(0).id);
+    expect(findCommand(list, ['mset'])?.syntax).toBe('key value [key value ...]');
+    await me.mend(1, 'SET a 1', 'only its master takes writes');
+    await me.mend(0, 'hgetal h', 'the closest is HGETALL');
+    await me.mend(0, 'GET\u3000a', 'full-width');
+    await me.mend(0, 'docker exec -it x redis-cli -c get a', 'for a shell');
+  });
+
+  test('cuts a large reply, and stays in step with the server', async () => {
+    await onMaster('SETRANGE large 5000000 x');
+    expect(await me.type(0, 'GET large')).toMatchObject({ isCut: true });
+    expect(await me.type(0, 'DEL large')).toMatchObject({ reply: ['(integer) 1'], isCut: false });
+  });
+
+  test('a replica with an older value does not count as having the key', async () => {
+    expect(await seen('SET k old')).toEqual(['stored', 'copied']);
+    await bed.run(me.node(1), 'CONFIG', 'SET', 'masterauth', 'wrong');
+    await onMaster('CLIENT KILL TYPE replica');
+    expect(await seen('SET k new')).toEqual(['stored', 'behind']);
+    await bed.run(me.node(1), 'CONFIG', 'SET', 'masterauth', PASSWORD);
+    await expect.poll(() => seen('DEL k'), PATIENCE).toEqual(['absent', 'absent']);
+  });
+
+  test('canceling unblocks the server and keeps the database; a lost transaction stops the next command', async () => {
+    await me.type(0, 'SELECT 2');
+    const blocked = me.type(0, 'BLPOP queue 0');
+    await expect.poll(() => onMaster('INFO clients'), PATIENCE).toContain('blocked_clients:1');
+    me.session.cancel();
+    expect((await blocked).says).toContain('Canceled');
+    await expect.poll(() => onMaster('INFO clients'), PATIENCE).toContain('blocked_clients:0');
+    expect(await seen('SET second 1')).toEqual(['stored', 'copied']);
+    expect(await onMaster('GET second')).toBeNull();
+
+    const id = (await me.type(0, 'CLIENT ID')).reply[0]?.split(' ')[1];
+    await me.type(0, 'MULTI');
+    await onMaster(`CLIENT KILL ID ${id}`);
+    await expect.poll(async () => (await me.type(0, 'DEL second')).says).toContain('with it your MULTI');
+    expect(await me.type(0, 'GET second')).toMatchObject({ mode: '[2]', reply: ['"1"'] });
+    await me.type(0, 'SELECT 0');
+  });
+
+  test('no password and no hash of one reaches the transcript', async () => {
+    for (const line of [
+      `AUTH ${PASSWORD}`,
+      'auht typo-s3cret',
+      'AUTH "open s3cret',
+      'CONFIG SET requirpass other-s3cret',
+      'CONFIG GET *',
+      'ACL SETUSER u on >user-s3cret',
+      'ACL SETUSER u <absent-s3cret',
+      'ACL GETUSER u',
+      'ACL LIST',
+      'HELLO 2 AUTH u wrong-s3cret',
+      'redis-cli -a shell-s3cret ping',
+    ])
+      await me.type(0, line);
+    expect(JSON.stringify(me.seen).match(/.{0,40}(s3cret|[\da-f]{64})/g)).toBeNull();
+    expect(await onMaster('ACL USERS')).toContain('u');
+  });
+
+  test('destroys nothing unasked, nor during another operation', async () => {
+    await me.type(0, 'SET kept 1');
+    const lines = ['flushall', '"FLUSH\\x44B" async', 'SHUTDOWN NOSAVE', `EVAL "redis.call('flushall')" 0`];
+    for (const line of lines) expect((await me.type(0, line)).says).toBe('Canceled, and not sent.');
+    expect(me.questions).toHaveLength(lines.length);
+    me.agrees = true;
+    const during = await app.locks.hold(bed.monitor, bed.get(me.id), text('Restoring'), work(), () =>
+      me.type(0, 'FLUSHALL'),
+    );
+    expect(during.says).toContain('is busy: Restoring');
+    expect(await onMaster('GET kept')).toBe('1');
+    await me.type(0, 'FLUSHALL');
+    expect(await onMaster('DBSIZE')).toBe(0);
+  });
+});
+
+test('a server that was created elsewhere: the first write asks, and NOAUTH is explained', async () => {
+  const hand = new ByHand();
+  const app = applicationOn(hand.monitor, 'test', '0');
+  try {
+    await hand.run('one', 'redis:8.0');
+    await hand.discover();
+    const me = new Typist(app, hand.of('one').id);
+    for (const line of ['GET a', 'INFO', 'CONFIG GET port']) await me.type(0, line);
+    expect(me.questions).toEqual([]);
+    await me.type(0, 'INCR a');
+    me.agrees = true;
+    await me.type(0, 'INCR a');
+    expect((await me.type(0, 'INCR a')).reply).toEqual(['(integer) 2']);
+    expect(me.questions).toHaveLength(2);
+    await me.type(0, 'CONFIG SET requirepass s3cret');
+    await me.type(0, 'QUIT');
+    expect((await me.type(0, 'GET a')).says).toContain('requires a password');
+    await me.type(0, 'AUTH s3cret');
+    expect((await me.type(0, 'GET a')).reply).toEqual(['"2"']);
+    me.session.close();
+  } finally {
+    await app.close();
+    await hand.dispose();
+  }
+});

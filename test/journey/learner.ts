@@ -1,0 +1,109 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
+import { expect } from 'vitest';
+import type { NodeSnapshot } from '../../src/domain/snapshot';
+import { Dashboard } from './dashboard';
+import type { Traveller } from './journey';
+import { readableTerminal } from './text';
+import { seeRow } from './tree';
+
+export const settings = { ...readableTerminal, 'redisTopologyLab.defaultImage': 'redis:8.0' };
+
+/** Someone who works through an exercise in the dashboard and its console. */
+export class Learner {
+  private constructor(
+    private readonly me: Traveller,
+    readonly name: string,
+    private readonly nodes: readonly NodeSnapshot[],
+    public dashboard: Dashboard,
+  ) {}
+
+  static async start(me: Traveller, exercise: RegExp): Promise<Learner> {
+    const learner = await Learner.after(me, async () => {
+      await me.workbench.runCommand('Redis Topologies: Start Exercise…');
+      await me.workbench.quickInput.choose(exercise);
+    });
+    await seeRow(me.workbench, learner.name, 'Exercise, step 1');
+    return learner;
+  }
+
+  static async after(me: Traveller, start: () => Promise<void>): Promise<Learner> {
+    const { workbench, ground } = me;
+    let name = 'learn';
+    for (let n = 2; await ground.has(name); n++) name = `learn${n}`;
+    await ground.claim(name);
+    await start();
+    const dashboard = await Dashboard.shown(workbench, name);
+    return new Learner(me, name, (await ground.look(name)).nodes, dashboard);
+  }
+
+  async findDashboard(): Promise<void> {
+    this.dashboard = await Dashboard.shown(this.me.workbench, this.name);
+  }
+
+  node(index: number): NodeSnapshot {
+    const node = this.nodes[index];
+    if (!node) throw new Error(`no node ${index}`);
+    return node;
+  }
+
+  part(selector: string, says = ''): Locator {
+    return this.dashboard.frame.locator(`.exercise ${selector}`).filter({ hasText: says });
+  }
+
+  /** The last entry of the console with these words. */
+  said(words: string): Locator {
+    return this.dashboard.frame.locator('.console-log li').filter({ hasText: words }).last();
+  }
+
+  /** Reads a node's address from the diagram, in the form that commands take. */
+  async address(index: number): Promise<string> {
+    const row = this.dashboard.frame.locator(`.shape .node:has([data-node="${this.node(index).id}"])`);
+    return String(await row.locator('.address').textContent()).replace(':', ' ');
+  }
+
+  /** Clicks a node and types. @returns the last reply */
+  async type(index: number, ...lines: string[]): Promise<string> {
+    await this.dashboard.drawn(this.node(index).name).click();
+    let reply = '';
+    for (const line of lines) reply = await this.typeMore(line);
+    return reply;
+  }
+
+  /** Types wherever the focus is, and presses Enter. @returns the reply */
+  async typeMore(line: string): Promise<string> {
+    const { keyboard } = this.me.workbench.page;
+    const entries = this.dashboard.frame.locator('.console-log li:not([data-state="running"])');
+    const entry = entries.nth(await entries.count());
+    await keyboard.insertText(line);
+    await keyboard.press('Enter');
+    await entry.waitFor();
+    return (await entry.locator('pre').allTextContents()).join();
+  }
+
+  reach(step: string): Promise<void> {
+    return this.part('[aria-current] .goal', step).waitFor();
+  }
+
+  async seeMistake(words: string): Promise<void> {
+    await this.part('.mistake', words).waitFor();
+    await this.me.picture('mistake');
+  }
+
+  async finish(): Promise<void> {
+    await this.part('button', 'Save Report…').waitFor();
+    await seeRow(this.me.workbench, this.name, 'healthy');
+    await this.me.picture('finished');
+  }
+
+  /** Accepts the proposed file. @returns its content */
+  async saveReport(): Promise<string> {
+    const { workbench, editor } = this.me;
+    const file = `${this.name}-report.md`;
+    await expect.poll(() => workbench.quickInput.input.inputValue(), { timeout: 30_000 }).toContain(file);
+    await workbench.quickInput.accept();
+    await workbench.page.getByRole('tab', { name: file }).waitFor();
+    return readFileSync(join(editor.server.profile.workspaceDir, file), 'utf8');
+  }
+}

@@ -1,0 +1,154 @@
+import { expect, test } from 'vitest';
+import { type ConsoleEntry, warning } from '../../src/domain/console/entry';
+import { text } from '../../src/domain/text';
+import { loadAxe, violations } from './axe';
+import { type Opened, pages } from './open-page';
+import { cluster } from './snapshots/cluster';
+import { sentinel } from './snapshots/sentinel';
+
+const { open } = pages();
+const ALL = { tags: ['all'] };
+
+const callsOf = async ({ sent }: Opened, action: string) =>
+  (await sent()).flatMap((one) =>
+    one.kind === 'call' && one.call.name === 'console' && one.call.action === action ? one : [],
+  );
+
+async function answer(o: Opened, action: string, value: unknown): Promise<void> {
+  await o.send({ kind: 'reply', id: (await callsOf(o, action)).at(-1)?.id, result: { ok: true, value } });
+}
+
+/** Plays a command's start and, if given, its end. */
+async function play(o: Opened, line: string, end?: Partial<ConsoleEntry>): Promise<void> {
+  const begun = {
+    id: line,
+    revision: 0,
+    at: 1,
+    by: 'user',
+    node: 'orders-7000',
+    line,
+    state: 'running',
+    reply: [],
+  };
+  await o.send({ kind: 'console', modes: {}, entries: [begun] });
+  if (end)
+    await o.send({ kind: 'console', modes: {}, entries: [{ ...begun, revision: 1, state: 'done', ...end }] });
+}
+
+const draft = ({ page }: Opened): Promise<string> => page.locator('#console-input').inputValue();
+
+test('with the keyboard alone: open, choose a node, complete, run, hear the reply, recall, cancel and leave', async () => {
+  const o = await open();
+  const { keyboard } = o.page;
+  await o.show(cluster());
+  expect(await o.page.locator('.console').count()).toBe(0);
+  await o.page.getByRole('button', { name: 'Console', expanded: false }).press('Enter');
+  await o.page.getByRole('button', { name: /^orders-7002:/ }).press('Enter');
+  await answer(o, 'commands', [{ name: 'CLUSTER' }, { name: 'CLUSTER KEYSLOT', syntax: 'key' }]);
+  for (const key of ['c', 'Tab', 'k', 'Tab', 'a']) await keyboard.press(key);
+  expect(await o.page.locator('#console-hint').textContent()).toBe('CLUSTER KEYSLOT key');
+  await keyboard.press('Enter');
+  expect(await callsOf(o, 'run')).toMatchObject([
+    { call: { node: 'orders/orders-7002', line: 'CLUSTER KEYSLOT a' } },
+  ]);
+  await play(o, 'CLUSTER KEYSLOT a', { reply: ['(integer) 15495'] });
+  expect(await o.page.locator('#announcer p').last().textContent()).toBe('(integer) 15495');
+  await play(o, 'AUTH •••');
+  await keyboard.press('ArrowUp');
+  expect(await draft(o)).toBe('CLUSTER KEYSLOT a');
+  await keyboard.press('Escape');
+  expect(await callsOf(o, 'cancel')).toHaveLength(1);
+  for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await keyboard.press(key);
+  expect(await o.page.locator(':focus[aria-expanded="false"]').textContent()).toBe('Console');
+  expect(JSON.stringify(await o.page.evaluate(() => window.kept))).not.toContain('KEYSLOT');
+  await o.close();
+});
+
+test('pasted lines run in turn, and those after a failure return to the input', ALL, async () => {
+  const o = await open({ kept: { isConsoleOpen: true } });
+  await o.show(cluster());
+  await o.page
+    .getByRole('textbox', { name: 'Command for orders-7000' })
+    .fill('PING\n# why\nSELECT 99\nDEL a');
+  await o.page.keyboard.press('Enter');
+  await answer(o, 'run', true);
+  await answer(o, 'run', false);
+  expect(await callsOf(o, 'run')).toMatchObject([
+    { call: { line: 'PING' } },
+    { call: { line: 'SELECT 99' } },
+  ]);
+  expect(await draft(o)).toBe('DEL a');
+  await o.close();
+});
+
+test.for([
+  ['dark', 1100],
+  ['light', 676],
+  ['hc-black', 420],
+] as const)(
+  'replies stay text, and the key’s way is marked and accessible: %s, %i px',
+  ALL,
+  async ([theme, width]) => {
+    const o = await open({ theme, width, height: 800, kept: { isConsoleOpen: true } });
+    await o.show(cluster());
+    const note = warning(text('{0}', 'Why.'), { name: 'orders-7002' }, 'TYPE a');
+    await play(o, 'LPOP a', { state: 'failed', reply: ['<img src=x>'.repeat(20)], isCut: true, note });
+    const stops = [
+      { node: 'orders-7000', seen: 'redirected' },
+      { node: 'orders-7004', seen: 'stored' },
+      { node: 'orders-7005', seen: 'behind' },
+    ] as const;
+    await play(o, 'SET a 1', { reply: ['OK'], path: { key: 'a', slot: 15495, stops } });
+    expect(await o.page.locator('.key-mark').allTextContents()).toEqual([
+      '1redirected',
+      '2has the key',
+      '3has not caught up',
+    ]);
+    expect(await o.page.locator('.readout').textContent()).toContain('slot 15495');
+    expect(await o.page.locator('.console pre').first().textContent()).toContain('<img src=x>');
+    await o.page.getByRole('button', { name: 'Type on orders-7002: TYPE a' }).click();
+    expect(await o.page.getByRole('textbox', { name: 'Command for orders-7002' }).inputValue()).toBe(
+      'TYPE a',
+    );
+    await o.page.screenshot({ path: `test-results/page/console-${theme}.png` });
+    await loadAxe(o);
+    expect([...(await violations(o)), ...(await o.offences())]).toEqual([]);
+    await o.close();
+  },
+);
+
+test(
+  'in a small window, the Sentinel exercise has its nodes and its step above the console',
+  ALL,
+  async () => {
+    const o = await open({ width: 676, height: 608 });
+    await o.show({ ...sentinel(), exercise: { shape: 'sentinel', done: 2 } });
+    await o.page.screenshot({ path: 'test-results/page/console-sentinel.png' });
+    const bottoms = await o.page
+      .locator('.node, .exercise .strip')
+      .evaluateAll((all) => all.map((one) => one.getBoundingClientRect().bottom));
+    expect(Math.max(...bottoms)).toBeLessThan((await o.page.locator('.console').boundingBox())?.y ?? 0);
+    await o.close();
+  },
+);
+
+test(
+  'servers watched by address have no console and no actions, and say what was not checked',
+  ALL,
+  async () => {
+    const o = await open({ kept: { isConsoleOpen: true } });
+    const nodes = cluster().nodes.map(({ container, ...node }, i) => ({
+      ...node,
+      host: container?.ip,
+      answer: i === 2 ? ({ kind: 'notAsked', reason: 'outOfReach' } as const) : node.answer,
+    }));
+    await o.show({ ...cluster(), origin: 'address', nodes });
+    await o.send({ kind: 'notChecked', what: text('{0}', 'Not checked: logs') });
+    await o.page.getByRole('button', { name: /^orders-7002:/ }).click();
+    await o.page.screenshot({ path: 'test-results/page/by-address.png' });
+    expect(await o.page.locator('.bar .btn').allTextContents()).toEqual(['Copy Diagnostics']);
+    expect(await o.page.locator('.console, .stage-actions, .tools .btn, .glyph.pending').count()).toBe(0);
+    expect(await o.page.locator('.not-checked').textContent()).toBe('Not checked: logs');
+    await o.close();
+  },
+);

@@ -1,0 +1,60 @@
+import type { KeyPath, KeyStop } from '../../src/domain/console/entry';
+import type { NodeSnapshot } from '../../src/domain/snapshot';
+import { el, type VNode } from '../elements';
+import { t } from '../l10n';
+import type { Scene } from '../scene';
+
+function seenWords(seen: KeyStop['seen']): string {
+  switch (seen) {
+    case 'redirected':
+      return t('redirected');
+    case 'stored':
+      return t('has the key');
+    case 'copied':
+      return t('has a copy');
+    case 'absent':
+      return t('has no such key');
+    case 'behind':
+      return t('has not caught up');
+    case 'unknown':
+      return t('could not be asked');
+  }
+}
+
+/** The position of each stop on the way. Replicas share theirs, since they do not wait for each other. */
+function positions({ stops }: KeyPath): number[] {
+  const redirections = stops.filter(({ seen }) => seen === 'redirected').length;
+  return stops.map((_, i) => Math.min(i, redirections + 1) + 1);
+}
+
+/** "user:1 · slot 10778 → a-7000 redirected → a-7002 has the key → a-7003 has a copy" */
+export function pathWords(path: KeyPath): string {
+  const at = positions(path);
+  const stops = path.stops.map(
+    ({ node, seen }, i) => `${at[i] === at[i - 1] ? ',' : ' →'} ${node} ${seenWords(seen)}`,
+  );
+  return [path.key, path.slot === undefined ? '' : ` · ${t('slot {0}', path.slot)}`, ...stops].join('');
+}
+
+/** The mark on a node that the key of the last command has passed. */
+export function keyMark(
+  { name, answer }: NodeSnapshot,
+  { console: model, consoleNode }: Scene,
+): VNode | undefined {
+  const path = consoleNode && answer.kind === 'data' ? model.latest?.path : undefined;
+  const index = path?.stops.findLastIndex(({ node }) => node === name) ?? -1;
+  const stop = path?.stops[index];
+  if (!path || !stop) return undefined;
+  const position = `${positions(path)[index]}`;
+  return el(
+    'span',
+    {
+      key: model.latest?.id ?? '',
+      class: `key-mark ${stop.seen}`,
+      title: pathWords(path),
+      css: { '--position': position },
+    },
+    el('b', {}, position),
+    seenWords(stop.seen),
+  );
+}

@@ -56,9 +56,12 @@ export function clusterCommand(
     if (process.platform !== 'win32') return shellWord(word);
     return /^[\w.:/\\=-]+$/.test(word) ? word : powerShellString(word);
   };
-  return maskSecrets(
-    ['redis-topology-lab', 'run', '--shape', 'cluster', ...options, '--', ...program].map(quoted).join(' '),
-  );
+  return [
+    'redis-topology-lab run --shape cluster',
+    ...options.map(quoted),
+    '--',
+    maskSecrets(program.map(quoted).join(' ')),
+  ].join(' ');
 }
 
 /** @param command see {@link clusterCommand} */

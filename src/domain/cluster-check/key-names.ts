@@ -41,7 +41,7 @@ export function keyName(key: Bytes): string {
 const partsOf = (name: string): string[] => name.split(name.includes(':') ? /([:{}])/ : /([{}/|._#=-])/);
 
 /** Numbers, addresses and tokens, but not versions such as `v2`. */
-const isId = (part: string): boolean => part.length > 20 || (/[\d@\\*]/.test(part) && !/^v\d$/.test(part));
+const isId = (part: string): boolean => part.length > 20 || (/[\d@\\]/.test(part) && !/^v\d$/.test(part));
 
 /** `user:*:cart` for `user:42:cart`. */
 export const patternOf = (name: string): string =>

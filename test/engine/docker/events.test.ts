@@ -1,4 +1,5 @@
 // @module-tag core
+
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -8,6 +9,7 @@ import { engineTrouble } from '../../../src/docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../../../src/docker/events';
 import { exec, openExec } from '../../../src/docker/exec';
 import { followLogs } from '../../../src/docker/logs';
+import { RESTORE_VOLUME } from '../../../src/docker/restore-records';
 import { Wire } from '../../lab/engines/wire';
 import { type Lab, openLab } from './lab';
 
@@ -20,7 +22,7 @@ afterAll(() => lab.cleanUp());
 
 async function until(condition: () => boolean): Promise<void> {
   for (const end = Date.now() + 10_000; !condition(); await sleep(10)) {
-    if (Date.now() > end) throw new Error('it did not come to pass');
+    if (Date.now() > end) throw new Error(`still not true: ${condition}`);
   }
 }
 
@@ -36,18 +38,29 @@ test('events come, are missed by nobody while the connection is broken, and end 
   const events: EngineEvent[] = [];
   let connected = 0;
   const troubles: unknown[] = [];
-  const watch = watchEvents(engine, {
-    onEvent: (event) => events.push(event),
-    onConnected: () => {
-      connected++;
+  const watch = watchEvents(
+    engine,
+    {
+      onEvent: (event) => events.push(event),
+      onConnected: () => {
+        connected++;
+      },
+      onTrouble: (error) => troubles.push(error),
     },
-    onTrouble: (error) => troubles.push(error),
-  });
-  await until(() => connected === 1);
+    // The connection for pings belongs to the engine, and would outlast the watch.
+    { pings: { everyMs: 600_000, withinMs: 20_000 } },
+  );
+  await until(() => connected > 0);
   const id = await lab.container('events', ['sleep 600']);
   await startContainer(lab.engine, id);
   const mine = () => events.filter((event) => event.containerId === id).map(({ action }) => action);
   await until(() => mine().includes('start'));
+  // A restore's record also asks for a new list, and other tests create those at any time.
+  const lists = connected;
+  const Name = lab.name(`${RESTORE_VOLUME}x`);
+  await lab.engine.docker.createVolume({ Name });
+  await lab.engine.docker.getVolume(Name).remove();
+  await until(() => connected > lists);
 
   const refused = wire.refuse();
   wire.cut();
@@ -55,8 +68,9 @@ test('events come, are missed by nobody while the connection is broken, and end 
   await until(() => troubles.length >= 2);
   expect(troubles.map(engineTrouble)).toContain('notRunning');
   await stopContainer(lab.engine, id, { timeoutSeconds: 0 });
+  connected = 0;
   await wire.accept();
-  await until(() => connected === 2);
+  await until(() => connected > 0);
   await until(() => mine().includes('die'));
   expect(mine().filter((action) => action === 'create' || action === 'start')).toEqual(['create', 'start']);
   const die = events.find((event) => event.containerId === id && event.action === 'die');
@@ -103,10 +117,13 @@ test('an engine that falls silent is given up, with what waits for it, and is fo
     onConnected: () => {
       connected++;
     },
-    onTrouble: (error: unknown) => troubles.push(error),
+    onTrouble: (error: unknown) => {
+      connected = 0;
+      troubles.push(error);
+    },
   };
   const watch = watchEvents(engine, handlers, { pings: { everyMs: 100, withinMs: 1000 } });
-  await until(() => connected === 1);
+  await until(() => connected > 0);
   const id = await lab.container('silence');
   await startContainer(lab.engine, id);
   const open = await openExec(engine, id, ['cat']);
@@ -117,7 +134,7 @@ test('an engine that falls silent is given up, with what waits for it, and is fo
   wire.silence();
   expect(await broken).toMatchObject([{ message: 'no reply within 1 s' }]);
   await failed;
-  await until(() => connected === 2);
+  await until(() => troubles.length > 0 && connected > 0);
   expect(troubles).toMatchObject([{ why: 'no reply within 1 s' }]);
   expect(engineTrouble(troubles[0])).toBe('unreachable');
   expect((await exec(engine, id, ['echo', 'there'])).stdout).toBe('there\n');

@@ -4,8 +4,10 @@ import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
-import { containerOf } from '../domain/topology';
+import { containerOf, hasContainer } from '../domain/topology';
 import type { EngineMonitor } from '../monitor/engine-monitor';
+import { lockedSentinels } from '../operations/failover/find-sentinels';
+import { explained } from '../operations/node-handle';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.
@@ -61,13 +63,17 @@ export async function unlockTopology(
   const tried = new Set<string>();
   const rejections: Failure[] = [];
   let current = topology;
-  const nextLocked = (): NodeSnapshot | undefined =>
-    current.nodes.find(
-      (node) => !tried.has(serverOf(node)) && discoveredCapabilities(node, current).includes('locked'),
-    );
-  const first = nextLocked();
-  if (!first) return topology;
-  for (let node = nextLocked(); node; node = nextLocked()) {
+  const isLocked = (node: NodeSnapshot): boolean => discoveredCapabilities(node, current).includes('locked');
+  const isNext = (node: NodeSnapshot): boolean => !tried.has(serverOf(node)) && isLocked(node);
+  const unplaced = (): Promise<NodeSnapshot[]> =>
+    lockedSentinels(monitor, current).catch((error: unknown) => {
+      throw explained(text('{0} could not be checked', current.name), error);
+    });
+  const nextLocked = async (): Promise<NodeSnapshot | undefined> =>
+    current.nodes.find(isNext) ?? (await unplaced()).find(isNext);
+  const first = topology.nodes.find(hasContainer);
+  if (!first || topology.origin !== 'discovered') return topology;
+  for (let node = await nextLocked(); node; node = await nextLocked()) {
     tried.add(serverOf(node));
     await enterPassword(monitor, [node.id], login, operation).catch((error: unknown) => {
       if (!(error instanceof Failure && error.remedies.includes('enterPassword'))) throw error;
@@ -77,6 +83,6 @@ export async function unlockTopology(
     const home = monitor.store.topologies.find(({ nodes }) => nodes.map(serverOf).includes(serverOf(first)));
     current = (home && (await monitor.askAll(home.id))) ?? current;
   }
-  if (rejections.length === tried.size) throw rejections[0];
+  if (topology.nodes.some(isLocked) && rejections.length === tried.size) throw rejections[0];
   return current;
 }

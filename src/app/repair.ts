@@ -65,6 +65,8 @@ export interface RepairPreview {
   readonly plans: readonly FindingPlan[];
   /** The problems that these plans do not address. */
   readonly remaining: readonly Finding[];
+  /** About the advice that they leave out. */
+  readonly remarks: readonly Text[];
 }
 
 export interface RepairResult extends Recheck {
@@ -72,6 +74,8 @@ export interface RepairResult extends Recheck {
   /** The findings that are gone, and what was done about each. */
   readonly repaired: readonly { readonly finding: Finding; readonly done: Text }[];
   readonly edits: FindingPlan['edits'];
+  /** Backups that were made, what a restart would undo, and advice that was not followed. */
+  readonly remarks: readonly Text[];
 }
 
 /**
@@ -103,11 +107,25 @@ export async function planRepairs(
   const { topology, findings } = await examine(app, topologyId);
   const wanted = finding === undefined ? repairableFindings(findings) : [demandRepairable(findings, finding)];
   const attempts = await Promise.all(wanted.map((one) => tryPlan(app, topology, one, strategy)));
-  const plans = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
-  if (plans.length === 0 && attempts[0] instanceof Failure) throw attempts[0];
+  const isUnaskedAdvice = (one: Finding | undefined) => finding === undefined && one?.severity === 'info';
+  const possible = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
+  const drastic = possible.filter(
+    (one) => isUnaskedAdvice(one.finding) && one.plan.steps.some(({ kind }) => kind === 'recreate'),
+  );
+  const plans = possible.filter((one) => !drastic.includes(one));
+  const refusal = attempts.find((attempt, i) => attempt instanceof Failure && !isUnaskedAdvice(wanted[i]));
+  if (plans.length === 0 && refusal) throw refusal;
+  const remarks = drastic.map(({ finding: { what, id } }) =>
+    text('{0}. This is only advice, so containers are recreated for it only if you name it: {1}', what, id),
+  );
   const isAddressed = ({ id, causedBy }: Finding) =>
     plans.some((one) => [id, causedBy].includes(one.finding.id));
-  return { examined: topology, plans, remaining: problemsIn(findings).filter((one) => !isAddressed(one)) };
+  return {
+    examined: topology,
+    plans,
+    remarks,
+    remaining: problemsIn(findings).filter((one) => !isAddressed(one)),
+  };
 }
 
 const examine = async ({ diagnostics }: Application, topologyId: string): Promise<Examination> =>
@@ -170,20 +188,28 @@ export async function repairTopology(
   operation: OperationContext,
   decide: ResolveConflict = async () => 'leave',
 ): Promise<RepairResult> {
-  const { examined: before, plans, remaining } = await planRepairs(app, topologyId, request);
+  const {
+    examined: before,
+    plans,
+    remaining,
+    remarks: skipped,
+  } = await planRepairs(app, topologyId, request);
   const applied: AppliedPlan[] = [];
+  const remarks: Text[] = [];
   let check = recheck(before, before, remaining, []);
   for (const first of plans) {
     const next = applied.length === 0 ? first : await planAgain(app, first, request.strategy);
     const isLast = first === plans.at(-1);
     if (next) {
-      check = await carryOut(app, before, next, isLast, operation, decide);
+      const result = await carryOut(app, before, next, isLast, operation, decide);
+      check = result;
+      remarks.push(...result.remarks);
       applied.push(next);
     } else if (isLast) {
       check = await checkRepair(app, before, first.finding, true, operation);
     }
   }
-  return resultOf(applied, check);
+  return resultOf(applied, check, [...remarks, ...skipped]);
 }
 
 /** An earlier repair may have solved a problem, or changed what its repair would have to do. */
@@ -216,7 +242,7 @@ export async function applyRepair(
   decide: ResolveConflict,
 ): Promise<RepairResult> {
   const applied = { finding, plan, edits: await editsFor(app, topology, plan) };
-  return resultOf([applied], await carryOut(app, topology, applied, true, operation, decide));
+  return carryOut(app, topology, applied, true, operation, decide);
 }
 
 type AppliedPlan = Pick<FindingPlan, 'finding' | 'plan' | 'edits'>;
@@ -228,23 +254,23 @@ function carryOut(
   isLast: boolean,
   operation: OperationContext,
   decide: ResolveConflict,
-): Promise<Recheck> {
+): Promise<RepairResult> {
   const { finding, plan } = applied;
-  const ended = (check: Recheck) => ({
-    severity: check.resolved ? ('good' as const) : ('warning' as const),
-    what: resultOf([applied], check).summary,
+  const ended = ({ resolved, summary }: RepairResult) => ({
+    severity: resolved ? ('good' as const) : ('warning' as const),
+    what: summary,
   });
   const shown = {
     doing: text('Repairing {0}', before.name),
     entry: { nodes: finding.nodes, gathers: [], ended },
   };
   return runOperation(app, before, shown, operation, async (own) => {
-    await runRepair({ ...app, decide }, before.id, plan, own);
-    return checkRepair(app, before, finding, isLast, own);
+    const remarks = await runRepair({ ...app, decide }, before.id, plan, own);
+    return resultOf([applied], await checkRepair(app, before, finding, isLast, own), remarks);
   });
 }
 
-function resultOf(applied: readonly AppliedPlan[], check: Recheck): RepairResult {
+function resultOf(applied: readonly AppliedPlan[], check: Recheck, remarks: readonly Text[]): RepairResult {
   const repaired = applied
     .filter(({ finding }) => !currentFinding(check.remaining, finding.id))
     .map(({ finding, plan }) => ({ finding, done: doneText(plan) }));
@@ -252,7 +278,7 @@ function resultOf(applied: readonly AppliedPlan[], check: Recheck): RepairResult
     repaired.map((one) => one.done),
     '. ',
   );
-  const result = { ...check, repaired, edits: applied.flatMap(({ edits }) => edits) };
+  const result = { ...check, repaired, remarks, edits: applied.flatMap(({ edits }) => edits) };
   if (check.resolved) return { ...result, summary: done ?? text('There is nothing to repair') };
   if (done) return { ...result, summary: text('{0}, but problems remain', done) };
   const summary =

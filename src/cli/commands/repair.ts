@@ -78,17 +78,17 @@ async function verify(
 
 async function preview(invocation: Invocation, id: string, request: RepairRequest): Promise<void> {
   const { app, out } = invocation;
-  const { plans, remaining, examined } = await planRepairs(app, id, request);
+  const { plans, remaining, examined, remarks } = await planRepairs(app, id, request);
   const plain = (finding: Finding) => plainFinding(finding, examined.nodes, inCommands);
   const byHand =
     remaining.length > 0
       ? ['This cannot be repaired automatically:', ...findingLines(remaining, examined), '']
       : [];
   if (plans.length === 0)
-    return out.result(
-      { repaired: [], remaining: remaining.map(plain) },
-      byHand.length > 0 ? byHand : 'There is nothing to repair.',
-    );
+    return out.result({ repaired: [], remaining: remaining.map(plain) }, [
+      ...(byHand.length > 0 ? byHand : ['There is nothing to repair.']),
+      ...remarks.map(say),
+    ]);
   const shown = plans.map(({ finding, plan, strategies, edits }) => ({
     finding: plain(finding),
     plan: [...plan.givesUp.map(say), ...stepLines(shownSteps(plan)).map((line) => `  ${say(line)}`)],
@@ -102,7 +102,7 @@ async function preview(invocation: Invocation, id: string, request: RepairReques
     ...strategies.map(({ name, label }) => `--strategy ${name}: ${label}`),
     '',
   ]);
-  out.result(shown, [...lines, ...byHand, unchanged(invocation)]);
+  out.result(shown, [...lines, ...byHand, ...remarks.map(say), unchanged(invocation)]);
 }
 
 /** @returns whether no problem is left */
@@ -118,12 +118,11 @@ async function repair(
     ...(resolved && repaired.length > 0 ? repaired.map((what) => `Repaired: ${what}`) : [summary]),
     ...findingLines(result.remaining, result.examined),
     ...unchecked,
+    ...result.remarks.map(say),
     ...editLines(edits),
   ]);
   return resolved;
 }
 
 const editLines = (edits: readonly string[]): string[] =>
-  edits.length === 0
-    ? []
-    : ['To keep this when the containers are recreated:', ...edits.map((edit) => `  ${edit}`)];
+  edits.length === 0 ? [] : ['To make this permanent:', ...edits.map((edit) => `  ${edit}`)];

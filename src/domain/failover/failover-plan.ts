@@ -4,6 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
 import { type Text, text } from '../text';
 import { hostOf } from '../topology';
+import type { Overwrite } from './histories';
 
 /** The longest a handover may make writers wait, ms. */
 export const WRITERS_WAIT_MS: Readonly<Record<Shape, number>> = {
@@ -94,8 +95,10 @@ export interface Promotion {
    * The old master, if its container is running. It is stopped first, because it could come back as a second master.
    */
   readonly fenced: NodeRef | undefined;
-  /** Bytes that this replica lacks compared with the most advanced responding replica of the shard. */
+  /** Bytes that this replica lacks compared with the most advanced responding replica of the same history. */
   readonly behindBytes: number;
+  /** The other replicas that may have writes that this one lacks. */
+  readonly overwrites: readonly Overwrite[];
   readonly steps: readonly FailoverStep[];
   /** What is given up, one sentence each. */
   readonly givesUp: readonly Text[];
@@ -196,10 +199,18 @@ export const announce = (sender: HelloSender, name: string, master: NodeRef, epo
   [sender.ip, sender.port, sender.runId, epoch, name, master.ip, master.port, epoch].join(','),
 ];
 
+/** How a role is saved, for display. In the user's own files, only that line is changed. */
+export const saveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
+  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE;
+
 export const shown = (commands: readonly RedisCommand[]): string[] => commands.map((c) => c.join(' '));
 
 /** The commands of a failover, in the order in which they are sent. */
-export function switchSteps(plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>, name: string): FailoverStep[] {
+export function switchSteps(
+  plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>,
+  name: string,
+  save: RedisCommand,
+): FailoverStep[] {
   const { master, to, others, sentinels, hold } = plan;
   if (plan.method === 'clusterFailover') {
     return [
@@ -215,7 +226,14 @@ export function switchSteps(plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>, n
   const numbered = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
   const steps: FailoverStep[] = [
     {
-      what: text('{0} pauses writes', master.name),
+      what:
+        hold === 'pause'
+          ? text(
+              '{0} pauses writes; if the failover breaks off, they resume after {1} ms',
+              master.name,
+              HOLD_MS,
+            )
+          : text('{0} pauses writes', master.name),
       node: master.name,
       commands: shown(holdCommands(hold)),
     },
@@ -263,9 +281,12 @@ export function switchSteps(plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>, n
     });
   for (const n of [to, master, ...others])
     steps.push({
-      what: text('{0} saves its configuration', n.name),
+      what:
+        save === REWRITE
+          ? text('{0} saves its configuration', n.name)
+          : text('The new role of {0} is written to its configuration file, if possible', n.name),
       node: n.name,
-      commands: shown([REWRITE]),
+      commands: shown([save]),
     });
   return steps;
 }

@@ -6,6 +6,7 @@ import { majorityOf } from '../scaling/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import {
+  keysOf,
   lagBytes,
   masterOf,
   nodeAt,
@@ -14,6 +15,7 @@ import {
   topologyStructure,
   votingMasters,
 } from '../topology';
+import { userAction } from '../user-actions';
 import {
   type Candidate,
   type FailoverPlan,
@@ -24,14 +26,16 @@ import {
   PROMOTE,
   type PromoteMethod,
   type Promotion,
-  REWRITE,
   replicaOfCommand,
   type SwitchPlan,
+  saveRoleCommand,
   shown,
   switchSteps,
   WRITERS_WAIT_MS,
 } from './failover-plan';
+import { areComparable, backupNotice, hasAllWritesOf, shareHistory } from './histories';
 import { newMasterRef } from './master-address';
+import { isLocked } from './unaccounted';
 
 /** The replicas of a shard, the best successor first. Those that cannot take over come last, with the reason. */
 export function candidates(shard: Shard, snapshot: TopologySnapshot): Candidate[] {
@@ -111,6 +115,15 @@ export function planFailover(snapshot: TopologySnapshot, nodeId?: string): Failo
 /** {@link planFailover} for a given shard. */
 export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: string): FailoverPlan {
   if (!shard.master) {
+    const locked = shard.replicas.filter(isLocked).map(({ name }) => name);
+    if (locked.length > 0)
+      return cannot(
+        text(
+          '{0} cannot be asked without a password: use {1}',
+          locked.join(', '),
+          userAction('enterPassword'),
+        ),
+      );
     const chosen = shard.replicas.find((r) => r.id === nodeId && observedRole(r) === 'replica');
     const ways = promotions(snapshot, shard, chosen);
     const empty = ways.length === 0 && (chosen ? [chosen] : shard.replicas).find(awaitsData);
@@ -177,7 +190,7 @@ function planSwitch(
   return {
     kind: 'failover',
     ...roles,
-    steps: switchSteps(roles, monitoredName(snapshot)),
+    steps: switchSteps(roles, monitoredName(snapshot), saveRoleCommand(snapshot)),
     cost: [...cost(snapshot, roles), ...crowding(snapshot, master, chosen)],
   };
 }
@@ -202,6 +215,15 @@ export function failingOver(snapshot: TopologySnapshot): string | undefined {
 /** What prevents the sentinels from agreeing on a new master. */
 function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   const views = sentinelViews(snapshot);
+  const locked = snapshot.nodes
+    .filter((n) => n.intended === 'sentinel' && isLocked(n))
+    .map(({ name }) => name);
+  if (locked.length > 0 && locked.length >= views.length)
+    return text(
+      '{0} cannot be asked without a password: use {1}',
+      locked.join(', '),
+      userAction('enterPassword'),
+    );
   if (views.length === 0) return text('No sentinel is responding');
   const busy = failingOver(snapshot);
   if (busy !== undefined) return text('{0} is already failing over', busy);
@@ -272,19 +294,31 @@ export function promotions(
   chosen: NodeSnapshot | undefined,
 ): Promotion[] {
   const alive = shard.replicas.filter((n) => n.answer.kind === 'data' && !awaitsData(n));
-  const most = Math.max(0, ...alive.map(offsetOf));
+  const aheadOf = (node: NodeSnapshot) => alive.filter((other) => !hasAllWritesOf(node, other));
+  const isOutdated = (node: NodeSnapshot) => aheadOf(node).some((other) => hasAllWritesOf(other, node));
+  const isOneHistory = alive.every((a) => alive.every((b) => shareHistory(a, b) && areComparable(a, b)));
+  // Across histories, only the node with the most keys can turn out to have those of all others.
+  const byData = (a: NodeSnapshot, b: NodeSnapshot) =>
+    isOneHistory
+      ? offsetOf(b) - offsetOf(a)
+      : Number(isOutdated(a)) - Number(isOutdated(b)) || keysOf(b) - keysOf(a);
   return alive
     .filter((n) => chosen === undefined || n.id === chosen.id)
-    .sort((a, b) => Number(isNeverElected(a)) - Number(isNeverElected(b)) || offsetOf(b) - offsetOf(a))
-    .map((n) => promotion(snapshot, shard, n, most - offsetOf(n)));
+    .sort((a, b) => Number(isNeverElected(a)) - Number(isNeverElected(b)) || byData(a, b))
+    .map((n) => promotion(snapshot, shard, n, alive));
 }
 
 function promotion(
   snapshot: TopologySnapshot,
   shard: Shard,
   node: NodeSnapshot,
-  behindBytes: number,
+  alive: readonly NodeSnapshot[],
 ): Promotion {
+  const related = alive.filter((other) => shareHistory(node, other) && areComparable(node, other));
+  const behindBytes = Math.max(0, ...related.map((other) => offsetOf(other) - offsetOf(node)));
+  const overwritten = alive.filter((other) => !hasAllWritesOf(node, other));
+  const unrelated = overwritten.filter((other) => !related.includes(other));
+  const save = saveRoleCommand(snapshot);
   const method = promoteMethodFor(snapshot);
   const family = [...shard.replicas, ...(shard.master ? [shard.master] : [])].filter((n) => n.id !== node.id);
   const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel');
@@ -302,6 +336,11 @@ function promotion(
     absent: family.filter((n) => n.answer.kind !== 'data').map(nodeRef),
     fenced,
     behindBytes,
+    overwrites: overwritten.map((other) => ({
+      node: other.id,
+      by: node.id,
+      needsConsent: unrelated.includes(other),
+    })),
     steps:
       method === 'promote'
         ? [
@@ -314,11 +353,11 @@ function promotion(
                   },
                 ]
               : []),
-            { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE, REWRITE]) },
+            { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE, save]) },
             ...others.map((o) => ({
               what: text('{0} follows {1}', o.name, to.name),
               node: o.name,
-              commands: shown([replicaOfCommand(to), REWRITE]),
+              commands: shown([replicaOfCommand(to), save]),
             })),
           ]
         : [
@@ -328,7 +367,10 @@ function promotion(
               commands: [`CLUSTER FAILOVER ${method.toUpperCase()}`],
             },
           ],
-    givesUp: givesUp(method, node, behindBytes),
+    givesUp: [
+      ...givesUp(method, node, behindBytes, unrelated),
+      ...backupNotice(overwritten.map(({ name }) => name)),
+    ],
   };
 }
 
@@ -337,13 +379,25 @@ function promoteMethodFor(snapshot: TopologySnapshot): PromoteMethod {
   return mostMastersAnswer(snapshot) ? 'force' : 'takeover';
 }
 
-function givesUp(method: PromoteMethod, node: NodeSnapshot, behindBytes: number): Text[] {
-  const said = [
-    text('Writes that the old master acknowledged but had not sent to {0} are lost', node.name),
-    behindBytes === 0
-      ? text('No responding replica is more up to date than {0}', node.name)
-      : text('{0} is missing {1} that another replica has', node.name, formatBytes(behindBytes)),
-  ];
+function givesUp(
+  method: PromoteMethod,
+  node: NodeSnapshot,
+  behindBytes: number,
+  unrelated: readonly NodeSnapshot[],
+): Text[] {
+  const said = [text('Writes that the old master acknowledged but had not sent to {0} are lost', node.name)];
+  if (behindBytes > 0)
+    said.push(text('{0} is missing {1} that another replica has', node.name, formatBytes(behindBytes)));
+  else if (unrelated.length === 0)
+    said.push(text('No responding replica is more up to date than {0}', node.name));
+  for (const { name } of unrelated)
+    said.push(
+      text(
+        '{0} and {1} have different replication histories, so their offsets do not show which is newer',
+        node.name,
+        name,
+      ),
+    );
   if (method === 'force')
     said.push(
       text(

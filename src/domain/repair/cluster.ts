@@ -1,6 +1,7 @@
 import { isLoopback } from '../addresses';
 import { isBelow, type MisannouncedEvidence } from '../evidence';
 import { type NodeRef, nodeRef, REWRITE, type RedisCommand } from '../failover/failover-plan';
+import { hasAllWritesOf } from '../failover/histories';
 import { failingOver, promotions } from '../failover/plan-failover';
 import { turnsUsAway } from '../refusals';
 import { formatSlots } from '../slots/slot-ranges';
@@ -156,7 +157,11 @@ export function planSeparateTwins(
       ),
     );
   const copies = same.filter((n) => n !== keeper);
-  return plan(
+  const master = masterOf(keeper.node, snapshot) ?? keeper.node;
+  const overwrites = copies
+    .filter(({ node }) => !hasAllWritesOf(master, node))
+    .map(({ node }) => ({ node: node.id, by: master.id, needsConsent: false }));
+  const planned = plan(
     repair,
     copies.flatMap((copy) => rejoining(copy, keeper, id)),
     [
@@ -166,6 +171,7 @@ export function planSeparateTwins(
       ),
     ],
   );
+  return { ...planned, overwrites };
 }
 
 /** Where a node's data is stored outside its container; undefined if it is not. */

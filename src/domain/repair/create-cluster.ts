@@ -1,35 +1,39 @@
 import { allotSlots } from '../create/cluster-config';
-import type { RedisCommand } from '../failover/failover-plan';
+import { nodeByRef, type RedisCommand } from '../failover/failover-plan';
 import { areApart } from '../findings/containers';
 import {
   countSlots,
   eachSlot,
   formatSlots,
+  rangesOf,
   SLOT_COUNT,
   type SlotRange,
   uniteSlots,
 } from '../slots/slot-ranges';
-import type { TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { keysOf } from '../topology';
 import { type Clustered, clusteredIn } from './cluster';
-import { meetSteps } from './meet';
+import { claimSameSlot, meetSteps } from './meet';
 import type { Repair } from './repair';
 import { type Condition, type NoRepair, noRepair, type Planned, plan, type RepairStep } from './repair-plan';
 import { masterPasswordSteps, replicate } from './replication';
+import { shareOut } from './slots';
 
 /** With fewer masters, no majority is left to replace one that fails. */
 const MIN_MASTERS = 3;
 
 /**
- * Whether cluster nodes have never worked together: none has a key, and either none has a slot, or a creation gave
- * them their slots and failed before they met.
+ * Whether cluster nodes form no cluster yet: none has a slot, or a creation gave them their slots and failed before they
+ * met, or each has started without its nodes.conf and claimed the slots of its keys.
  */
 export function isNeverCreated(nodes: readonly Clustered[]): boolean {
-  if (nodes.length === 0 || nodes.some(({ node, self }) => keysOf(node) > 0 || self.masterId)) return false;
-  if (nodes.every(({ view }) => view.slotsAssigned === 0)) return true;
+  if (nodes.length === 0 || nodes.some(({ self }) => self.masterId)) return false;
   const isAlone = ({ view, self }: Clustered) =>
     view.slotsAssigned < SLOT_COUNT && view.peers.every((p) => p === self || p.flags.includes('handshake'));
+  if (nodes.some(hasKeys))
+    return nodes.length > 1 && nodes.every((one) => isAlone(one) && (hasSlots(one) || !hasKeys(one)));
+  if (nodes.every(({ view }) => view.slotsAssigned === 0)) return true;
   if (!nodes.every(isAlone)) return false;
   const slots = nodes.flatMap(({ self }) => self.slots);
   return countSlots(slots) === SLOT_COUNT && countSlots(uniteSlots(slots, [])) === SLOT_COUNT;
@@ -40,6 +44,7 @@ export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): P
   const nodes = clusteredIn(snapshot);
   const refusal = refusalOf(nodes, snapshot);
   if (refusal) return refusal;
+  if (nodes.some(hasKeys)) return planAroundKeys(repair, nodes);
   const withMasters = (masters: readonly Clustered[]) => plan(repair, creationSteps(nodes, masters));
   const masters = mastersAmong(nodes);
   if (masters.length === nodes.length || nodes.some(hasSlots)) return withMasters(masters);
@@ -62,6 +67,41 @@ export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): P
   };
 }
 
+/** Of nodes that claim the same slots, the one with the most keys keeps them, and the others become its replicas. */
+function planAroundKeys(repair: Repair, nodes: readonly Clustered[]): Planned {
+  const masters: Clustered[] = [];
+  const copies = new Map<Clustered, Clustered>();
+  for (const one of nodes.filter(hasSlots).sort((a, b) => keysOf(b.node) - keysOf(a.node))) {
+    const original = masters.find((master) => claimSameSlot(master, one));
+    if (original) copies.set(one, original);
+    else masters.push(one);
+  }
+  masters.push(...nodes.filter((one) => !hasSlots(one)).slice(0, Math.max(0, MIN_MASTERS - masters.length)));
+  return {
+    ...plan(repair, [...[...copies].map(emptying), ...creationSteps(nodes, masters, copies)]),
+    overwrites: [...copies].map(([copy, { node }]) => ({
+      node: copy.node.id,
+      by: node.id,
+      needsConsent: true,
+    })),
+  };
+}
+
+/** If the two met as they are, chance would decide which of them deletes its keys. */
+const emptying = ([copy, original]: readonly [Clustered, Clustered]): RepairStep => ({
+  kind: 'command',
+  what: text('{0} gives up its copy of the data of {1}', copy.node.name, original.node.name),
+  node: copy.place,
+  commands: [['FLUSHALL'], ['CLUSTER', 'FLUSHSLOTS']],
+  unless: (now) => {
+    const runOf = (node: NodeSnapshot | undefined) =>
+      node?.answer.kind === 'data' && node.answer.server.runId;
+    return runOf(nodeByRef(now, original.place)) === runOf(original.node)
+      ? undefined
+      : text('{0} has stopped since its data was compared', original.node.name);
+  },
+});
+
 function refusalOf(nodes: readonly Clustered[], snapshot: TopologySnapshot): NoRepair | undefined {
   const silent = snapshot.nodes.find(({ answer }) => answer.kind !== 'data');
   if (silent) return noRepair(text('{0} is not responding; every node must be informed', silent.name));
@@ -79,6 +119,8 @@ function refusalOf(nodes: readonly Clustered[], snapshot: TopologySnapshot): NoR
   return undefined;
 }
 
+const hasKeys = ({ node }: Clustered): boolean => keysOf(node) > 0;
+
 const hasSlots = ({ self }: Clustered): boolean => self.slots.length > 0;
 
 function mastersAmong(nodes: readonly Clustered[]): readonly Clustered[] {
@@ -88,36 +130,63 @@ function mastersAmong(nodes: readonly Clustered[]): readonly Clustered[] {
   return nodes.length >= 2 * MIN_MASTERS ? nodes.slice(0, Math.floor(nodes.length / 2)) : nodes;
 }
 
-function creationSteps(nodes: readonly Clustered[], masters: readonly Clustered[]): RepairStep[] {
+/** The slots that each master gets in addition to its own. */
+function newSlots(masters: readonly Clustered[]): SlotRange[][] {
+  if (!masters.some(hasSlots)) return allotSlots(masters.length).map((range) => [range]);
+  const taken = new Set(eachSlot(masters.flatMap(({ self }) => self.slots)));
+  const free = [...eachSlot([[0, SLOT_COUNT - 1]])].filter((slot) => !taken.has(slot));
+  const byFirstSlot = masters.toSorted((a, b) => (a.self.slots[0]?.[0] ?? 0) - (b.self.slots[0]?.[0] ?? 0));
+  const owners = shareOut(
+    free,
+    byFirstSlot.map(({ self }) => ({ id: self.id, has: countSlots(self.slots) })),
+  );
+  return masters.map(({ self }) => rangesOf(free.filter((slot) => owners.get(slot) === self.id)));
+}
+
+/** @param copies replicas whose master is decided */
+function creationSteps(
+  nodes: readonly Clustered[],
+  masters: readonly Clustered[],
+  copies: ReadonlyMap<Clustered, Clustered> = new Map(),
+): RepairStep[] {
   const replicas = nodes.filter((node) => !masters.includes(node));
-  const ranges = masters.some(hasSlots) ? [] : allotSlots(masters.length);
+  const ranges = newSlots(masters);
+  const pairs = new Map(copies);
+  const load = (master: Clustered): number => [...pairs.values()].filter((one) => one === master).length;
+  for (const replica of replicas.filter((one) => !copies.has(one)))
+    pairs.set(
+      replica,
+      masters.reduce((least, one) => (load(one) < load(least) ? one : least)),
+    );
   return [
     ...(replicas.length > 0 ? nodes.flatMap(({ node }) => masterPasswordSteps(node, node)) : []),
     ...meetSteps(nodes, []),
     ...masters.flatMap((master, i): RepairStep[] => {
-      const range = ranges[i];
-      if (!range) return [];
+      const slots = ranges[i] ?? [];
+      if (slots.length === 0) return [];
       return [
         {
           kind: 'command',
-          what: text('{0} gets slots {1}', master.node.name, formatSlots([range])),
+          what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
           node: master.place,
-          commands: [addSlots(master, range)],
-          ...(i === masters.length - 1 && { until: CLUSTER_IS_UP }),
+          commands: [addSlots(master, slots)],
+          ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
         },
       ];
     }),
-    ...masters.flatMap((master, i) =>
-      replicas.filter((_, n) => n % masters.length === i).map((replica) => replicate(replica, master)),
+    ...masters.flatMap((master) =>
+      replicas
+        .filter((replica) => pairs.get(replica) === master)
+        .map((replica) => replicate(replica, master)),
     ),
   ];
 }
 
-function addSlots({ node: { answer } }: Clustered, range: SlotRange): RedisCommand {
+function addSlots({ node: { answer } }: Clustered, slots: readonly SlotRange[]): RedisCommand {
   const hasRanges = answer.kind === 'data' && Number.parseInt(answer.server.version, 10) >= 7;
   return hasRanges
-    ? ['CLUSTER', 'ADDSLOTSRANGE', ...range.map(String)]
-    : ['CLUSTER', 'ADDSLOTS', ...Array.from(eachSlot([range]), String)];
+    ? ['CLUSTER', 'ADDSLOTSRANGE', ...slots.flat().map(String)]
+    : ['CLUSTER', 'ADDSLOTS', ...Array.from(eachSlot(slots), String)];
 }
 
 const CLUSTER_IS_UP: Condition = {

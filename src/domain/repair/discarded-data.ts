@@ -1,3 +1,4 @@
+import { backupNotice, hasAllWritesOf } from '../failover/histories';
 import { formatCount } from '../format';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -25,13 +26,26 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
   const refusal = refusalOf(links);
   if (refusal) return refusal;
   const losing = links.filter(({ node, master }) => keysOf(node) > keysOf(master));
+  const overwrites = [
+    ...(plan.overwrites ?? []),
+    ...links.map(({ node, master }) => ({ node: node.id, by: master.id, needsConsent: false })),
+  ];
+  const names = snapshot.nodes
+    .filter(({ id }) => overwrites.some(({ node }) => node === id))
+    .map(({ name }) => name);
   return {
     ...plan,
+    overwrites,
     steps: plan.steps.map((step) => ({
       ...step,
       unless: (now) => step.unless?.(now) ?? refusalOf(atRisk([step], now))?.why,
     })),
-    givesUp: [...plan.givesUp, ...losing.map(lossOf), ...unknownLosses(plan.repair, snapshot)],
+    givesUp: [
+      ...plan.givesUp,
+      ...losing.map(lossOf),
+      ...unknownLosses(plan.repair, snapshot),
+      ...backupNotice(names),
+    ],
     discards: losing.map(({ node }) => node.id),
   };
 }
@@ -76,7 +90,10 @@ function refusalOf(links: readonly Link[]): NoRepair | undefined {
     if (observedRole(node) === 'master')
       return noRepair(
         text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),
-        text('Compare their data, save what you need from {0}, flush it, then try again.', node.name),
+        text(
+          'Check that they belong together. If so, copy what you need from {0}, then send it REPLICAOF.',
+          node.name,
+        ),
       );
     if (keysOf(master) === 0)
       return noRepair(
@@ -116,17 +133,4 @@ function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: Top
   }
 }
 
-/** A node has no data of its own if it shares the master's history and has not gone past the point where they split. */
-function mayHaveOwnKeys({ node, master }: Link): boolean {
-  if (node.answer.kind !== 'data' || master.answer.kind !== 'data') return true;
-  if (keysOf(node) === 0) return false;
-  const [its, the] = [node.answer.replication, master.answer.replication];
-  // A replica only seems to be ahead of its master, if it was asked a moment later.
-  if (its.replicationId === the.replicationId) return its.role === 'master' && its.offset > the.offset;
-  // A node that was promoted, or started from a snapshot, has a new id, but no writes of its own until its offset grows.
-  if (its.former && its.offset < its.former.until) {
-    if (its.former.id === the.replicationId) return its.offset > the.offset;
-    if (its.former.id === the.former?.id) return its.offset >= the.former.until;
-  }
-  return its.replicationId !== the.former?.id || its.offset >= the.former.until;
-}
+const mayHaveOwnKeys = ({ node, master }: Link): boolean => !hasAllWritesOf(master, node);

@@ -1,6 +1,6 @@
 import { isAddress } from '../addresses';
 import { usualName } from '../config/directives';
-import { isBelow } from '../evidence';
+import { isBelow, type Mount } from '../evidence';
 import type { RedisCommand } from '../failover/failover-plan';
 import { hasFixedAddress } from '../findings/containers';
 import { configWords } from '../quoting';
@@ -40,7 +40,16 @@ export function lastingEdits(
     const node = snapshot.nodes.find(({ id }) => id === nodeId);
     const source = sources.get(nodeId);
     if (!node || !source) return;
-    const lines = settings.flatMap((setting) => lineEdit(setting, node, source) ?? []);
+    // An address is saved as it is now, whereas the user's file should have a name that lasts.
+    const isSaved = ({ name }: Setting): boolean =>
+      step?.kind === 'command' &&
+      step.savesTo !== undefined &&
+      !step.obstacle &&
+      mountOf(step.savesTo, node)?.type === 'bind' &&
+      name !== 'replicaof';
+    const lines = settings
+      .filter((setting) => !isSaved(setting))
+      .flatMap((setting) => lineEdit(setting, node, source) ?? []);
     for (const edit of [...lines, ...(step ? containerEdits(step, node) : [])]) {
       const names = edits.get(render(edit))?.names ?? new Set<string>();
       edits.set(render(edit), { edit, names: names.add(source.service ?? node.name) });
@@ -144,11 +153,14 @@ function findLine(
     .findLast((line) => usualName(line.name) === usualName(name));
 }
 
-/** A file that is not mounted from the host comes from the image or a start script. */
-function placeOf(path: string, line: number | undefined, { evidence }: NodeSnapshot): Text {
-  const [mount] = (evidence?.container?.mounts ?? [])
+const mountOf = (path: string, { evidence }: NodeSnapshot): Mount | undefined =>
+  evidence?.container?.mounts
     .filter(({ destination }) => isBelow(path, destination))
-    .sort((a, b) => b.destination.length - a.destination.length);
+    .sort((a, b) => b.destination.length - a.destination.length)[0];
+
+/** A file that is not mounted from the host comes from the image or a start script. */
+function placeOf(path: string, line: number | undefined, node: NodeSnapshot): Text {
+  const mount = mountOf(path, node);
   if (mount?.type !== 'bind') return text('the file or script that {0} is made from', path);
   const onHost = mount.source + path.slice(mount.destination.length);
   return text('{0}', line === undefined ? onHost : `${onHost}:${line}`);

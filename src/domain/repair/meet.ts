@@ -1,8 +1,9 @@
 import { isAddress } from '../addresses';
 import type { RedisCommand } from '../failover/failover-plan';
+import type { Overwrite } from '../failover/histories';
 import type { TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { peersById } from '../topology';
+import { keysOf, peersById } from '../topology';
 import { type Clustered, clusteredIn } from './cluster';
 import type { Repair } from './repair';
 import { type CommandStep, type Condition, noRepair, type Planned, plan } from './repair-plan';
@@ -19,9 +20,30 @@ export function planMeetAgain(
   if (nodes.length === 0) return noRepair(text('No cluster node is responding'));
   const steps = [...meetSteps(nodes, repair.nodes), ...staleLinks(nodes).map(reconnect)];
   return steps.length > 0
-    ? plan(repair, steps)
+    ? { ...plan(repair, steps), overwrites: contestedKeys(nodes) }
     : noRepair(text('All nodes know each other’s current addresses.'));
 }
+
+export const claimSameSlot = (a: Clustered, b: Clustered): boolean =>
+  a !== b &&
+  a.self.slots.some(([first, last]) => b.self.slots.some(([from, to]) => first <= to && from <= last));
+
+/**
+ * When two masters that claim a slot meet, the one with the lower epoch deletes its keys. That epoch tells which data is
+ * newer only if they have been in one cluster.
+ */
+const contestedKeys = (nodes: readonly Clustered[]): Overwrite[] =>
+  nodes
+    .filter(({ node }) => keysOf(node) > 0)
+    .flatMap((loser) =>
+      nodes
+        .filter((other) => other.self.configEpoch >= loser.self.configEpoch && claimSameSlot(loser, other))
+        .map(({ node, view }) => ({
+          node: loser.node.id,
+          by: node.id,
+          needsConsent: !peersById(view).has(loser.self.id),
+        })),
+    );
 
 /**
  * The node that most others can still reach meets the rest; gossip takes care of the others.

@@ -13,7 +13,7 @@ import { protectData } from './discarded-data';
 import { planSeparateEpochs } from './epochs';
 import { planMeetAgain } from './meet';
 import type { Repair } from './repair';
-import type { NoRepair, Planned } from './repair-plan';
+import { mapPlans, type NoRepair, type Planned } from './repair-plan';
 import {
   planAttachReplica,
   planRepoint,
@@ -54,14 +54,7 @@ export function planRepair(
   outdated: readonly string[] = [],
 ): Planned {
   const planned = planByKind(repair, snapshot, keys, unfixable, outdated);
-  if (planned.kind !== 'choose') return planned.kind === 'repair' ? protectData(planned, snapshot) : planned;
-  const ways = [];
-  for (const way of planned.ways) {
-    const plan = protectData(way.plan, snapshot);
-    if (plan.kind === 'cannot') return plan;
-    ways.push({ ...way, plan });
-  }
-  return { ...planned, ways };
+  return mapPlans(planned, (plan) => protectData(plan, snapshot));
 }
 
 function planByKind(

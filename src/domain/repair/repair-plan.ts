@@ -1,7 +1,10 @@
 import { isAddress } from '../addresses';
 import { type BundledModules, removeBundled } from '../bundled-modules';
+import type { SettingChange } from '../config/edit';
+import type { SaveObstacle } from '../config/saving';
 import { READ_CERTIFICATES, TLS_FOLDER } from '../create/tls';
 import { type NodeRef, nodeRef, type RedisCommand, type SwitchPlan } from '../failover/failover-plan';
+import type { Overwrite } from '../failover/histories';
 import { MASK, maskCommand } from '../mask';
 import { formatSlots, type SlotRange } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -18,6 +21,10 @@ export interface RepairPlan {
   readonly givesUp: readonly Text[];
   /** Ids of the replicas that will have fewer keys afterwards. */
   readonly discards?: readonly string[];
+  /** These nodes are compared before the first step, and backed up if they differ. */
+  readonly overwrites?: readonly Overwrite[];
+  /** Those of `givesUp` that the result repeats. */
+  readonly remarks?: readonly Text[];
 }
 
 /** Refused, because the evidence does not clearly show what would be right. */
@@ -54,6 +61,23 @@ interface RepairChoice {
 }
 
 export type Planned = RepairPlan | NoRepair | RepairChoice;
+
+export function plansIn(planned: Planned): RepairPlan[] {
+  if (planned.kind === 'choose') return planned.ways.map((way) => way.plan);
+  return planned.kind === 'repair' ? [planned] : [];
+}
+
+/** Changes the plan of each way. If one is refused, all are. */
+export function mapPlans(planned: Planned, change: (plan: RepairPlan) => RepairPlan | NoRepair): Planned {
+  if (planned.kind !== 'choose') return planned.kind === 'repair' ? change(planned) : planned;
+  const ways = [];
+  for (const way of planned.ways) {
+    const changed = change(way.plan);
+    if (changed.kind === 'cannot') return changed;
+    ways.push({ ...way, plan: changed });
+  }
+  return { ...planned, ways };
+}
 
 export const noRepair = (why: Text, next?: Text): NoRepair => ({
   kind: 'cannot',
@@ -125,7 +149,25 @@ export interface CommandStep extends OnNode {
   readonly withPassword?: readonly RedisCommand[];
   /** Prefixes of errors to ignore: the change was already made, or is optional and not supported. */
   readonly forgives?: readonly string[];
+  /** Replaces the topology's password. A function, so that it is never serialized. */
+  readonly password?: () => string;
+  /** The user's configuration file, to which the changed settings are written. */
+  readonly savesTo?: string;
+  /** Why a restart may undo the step, if the plan says so. */
+  readonly obstacle?: SaveObstacle | undefined;
 }
+
+/** The settings that commands change. */
+export const changesOf = (commands: readonly RedisCommand[], password = PASSWORD): SettingChange[] =>
+  commands.flatMap(([command, ...args]) => {
+    const [verb = '', name = '', value = ''] = args;
+    if (command === 'REPLICAOF') return { name: 'replicaof', value: args.join(' ') };
+    if (command === 'SENTINEL' && ['SET', 'MONITOR'].includes(verb))
+      return { name: 'sentinel', value: args.join(' ') };
+    return command === 'CONFIG' && verb === 'SET'
+      ? { name, value: value === PASSWORD ? password : value }
+      : [];
+  });
 
 /** Moves keys from a node that does not own their slots to the one that does. */
 export interface ReturnKeysStep extends OnNode {
@@ -246,7 +288,10 @@ export function shownCommand(command: RedisCommand): string {
 export function shownStep(step: RepairStep): readonly string[] {
   switch (step.kind) {
     case 'command':
-      return [...step.commands, ...(step.withPassword ?? [])].map(shownCommand);
+      return [
+        ...[...step.commands, ...(step.withPassword ?? [])].map(shownCommand),
+        ...(step.savesTo ? [`sed -i … ${step.savesTo}`] : []),
+      ];
     case 'returnKeys':
       return [
         `CLUSTER SETSLOT ${formatSlots(step.slots)} IMPORTING ${step.owner.name}`,

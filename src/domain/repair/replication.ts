@@ -242,7 +242,10 @@ export function planServerSettings(repair: Setting, snapshot: TopologySnapshot):
     nodes.map(
       (n): RepairStep => ({
         kind: 'command',
-        what: text('The configuration of {0} is changed and saved', n.name),
+        what:
+          snapshot.origin === 'created'
+            ? text('The configuration of {0} is changed and saved', n.name)
+            : text('The configuration of {0} is changed', n.name),
         node: nodeRef(n),
         commands: [
           ...settingOf(repair, n).map(([name, value]): RedisCommand => ['CONFIG', 'SET', name, value]),
@@ -286,8 +289,6 @@ function costOf(repair: Setting): Text[] {
       return [text('Commands for unassigned slots still fail; the others work.')];
     case 'makeReadOnly':
       return [text('Data written directly to the replica stays until its next full synchronization.')];
-    case 'enablePersistence':
-      return [text('A server without a configuration file loses this setting when its container restarts.')];
     default:
       return [];
   }

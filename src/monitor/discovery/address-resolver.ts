@@ -1,5 +1,5 @@
 import { isAddress, isLoopback } from '../../domain/addresses';
-import { projectOf, serviceOf } from './compose';
+import { inOneProject, projectOf, serviceOf } from './compose';
 import { listensOn, type ServerRecord } from './peer-references';
 
 /** Finds the server behind an address. The result depends on who uses the address. */
@@ -20,9 +20,11 @@ export class AddressResolver {
   at(ip: string, port: number, from: ServerRecord): ServerRecord | undefined {
     if (isLocalhost(ip)) return from.row.hostNetwork ? this.#onHost(port) : this.#inside(from, port);
     const isName = !isAddress(ip);
-    const direct = this.#servers.find(
+    const found = this.#servers.filter(
       (s) => listensOn(s, port) && (isName ? isCalled(s, ip, from) : hasAddress(s, ip)),
     );
+    // Projects that share a network may use the same service names.
+    const direct = found.find((s) => isName && inOneProject(s.row, from.row)) ?? found[0];
     return direct ?? (this.#host.has(ip) || isHostAlias(ip) ? this.#onHost(port) : undefined);
   }
 

@@ -56,12 +56,27 @@ function withProgram(command: readonly string[], env: ReadonlyMap<string, string
 const STARTS_SERVER =
   /^\s*(?:exec\s+)?(?:\S+\.sh\s+|(?:gosu|su-exec)\s+\S+\s+)?\S*(?:redis|valkey|keydb)-(?:server|sentinel)\s/;
 
-/** What a start script says about its server; undefined unless exactly one of its lines starts one. */
-export function readScript(script: string, env: ReadonlyMap<string, string>): CommandLine | undefined {
-  const lines = script.replace(/\\\r?\n/g, ' ').split('\n');
-  const starts = lines.filter((line) => STARTS_SERVER.test(line));
-  // The line may be part of a loop.
-  return starts.length === 1 ? { ...readCommandLine(starts, env), several: true } : undefined;
+/** The ways in which a script may start a server, one for each command that does. */
+export function readScript(script: string, env: ReadonlyMap<string, string>): CommandLine[] {
+  const code = script.replace(/\\\r?\n/g, ' ').replace(/^\s*#.*$/gm, '');
+  const commands = code.match(/(?:"[^"\n]*"|'[^'\n]*'|[^;&\n])+/g) ?? [];
+  return (
+    commands
+      .map((command) => command.replace(/^\s*(?:then|else|[\w*|"'-]+\))\s/, ''))
+      .filter((command) => STARTS_SERVER.test(command))
+      // The command may be part of a loop.
+      .map((command) => ({ ...readCommandLine([command], env), several: true }))
+  );
+}
+
+/** The scripts that a command runs before its server; undefined if it runs anything else, or names no server. */
+export function programsBefore(command: readonly string[]): string[] | undefined {
+  const flat = command.flatMap((word, i) => (command[i - 1] === '-c' ? words(word) : word));
+  const isImplied = (word: string, i: number): boolean =>
+    /^--\w|\.conf$/.test(word) && flat[i - 1] === 'docker-entrypoint.sh';
+  const at = flat.findIndex((word, i) => PROGRAM.test(word) || isImplied(word, i));
+  const before = flat.slice(0, at).filter((word) => !/(^|\/)(tini|sh|bash|exec|--|-c)$/.test(word));
+  return at >= 0 && before.every((word) => word.endsWith('.sh')) ? before : undefined;
 }
 
 /** Turns `--name value value` into the line `name value value`. As in the server, two dashes start a new line. */

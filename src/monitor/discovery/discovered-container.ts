@@ -8,7 +8,7 @@ import {
   publishedPort,
   type ServerRecord,
 } from './peer-references';
-import type { Startup } from './startup';
+import { SENTINEL_PORT, type Startup } from './startup';
 
 /** A container that may run servers, and what is known about them so far. */
 export class DiscoveredContainer {
@@ -182,7 +182,8 @@ export class DiscoveredServer {
       port: this.port,
       id: this.id,
       name: this.name,
-      kind: told ? kindOfAnswer(told) : kindByFile(startup),
+      kind: told ? kindOfAnswer(told) : kindByFile(startup, this.port),
+      locked: !told && this.answer?.kind === 'unreachable' && this.answer.reason === 'auth',
       aliases: startup?.aliases ?? [],
       otherPort: startup?.several ? undefined : startup?.otherPort,
       tls: this.tls,
@@ -198,7 +199,7 @@ export class DiscoveredServer {
   }
 }
 
-function kindByFile(startup: Startup | undefined): ServerRecord['kind'] {
-  if (startup?.sentinel) return 'sentinel';
+function kindByFile(startup: Startup | undefined, port: number): ServerRecord['kind'] {
+  if (startup?.sentinel || (port === SENTINEL_PORT && !startup?.isServer)) return 'sentinel';
   return startup?.clusterFile ? 'cluster' : 'data';
 }

@@ -1,7 +1,9 @@
 import { isAddress } from '../../domain/addresses';
 import { AddressResolver, isLocalhost } from './address-resolver';
 import { areNeighbors, inOneProject } from './compose';
+import { DisjointSets } from './disjoint-sets';
 import {
+  areStrangers,
   hasCrashed,
   hasLostAddress,
   intendedMaster,
@@ -68,11 +70,14 @@ class Grouping {
   readonly #missing = new Map<string, MissingPeer>();
   readonly #addresses = new Map<ServerRecord, Set<string>>();
   readonly #spokenOf = new Set<ServerRecord>();
+  readonly #masters: readonly ServerRecord[];
 
   constructor(
     private readonly servers: readonly ServerRecord[],
     private readonly resolver: AddressResolver,
-  ) {}
+  ) {
+    this.#masters = servers.filter((s) => s.kind === 'data' && historyOf(s)?.role === 'master');
+  }
 
   groups(): Group[] {
     const data = this.servers.filter((s) => s.kind !== 'sentinel');
@@ -90,7 +95,12 @@ class Grouping {
       if (!draft) continue;
       draft.members.add(sentinel);
       draft.monitors.set(sentinel, (draft.monitors.get(sentinel) ?? new Set()).add(name));
-      for (const other of others) this.#addSentinel(draft, sentinel, other);
+      for (const other of others) {
+        const peer = this.#find(other, sentinel);
+        const its = watched.filter((one) => one.sentinel === peer);
+        const isForeign = its.length > 0 && its.every((one) => this.#areApart(one.key, key));
+        if (!isForeign) this.#addSentinel(draft, sentinel, other);
+      }
     }
     this.#placeLoneSentinels(drafts);
     for (const draft of drafts.values()) this.#identifyStopped(draft);
@@ -108,7 +118,20 @@ class Grouping {
   #follow(server: ServerRecord, which: (reference: PeerReference) => boolean): void {
     if (!server.told || server.ours) return;
     for (const reference of peerReferences(server.told).filter(which))
-      this.#unions.join(keyOf(server), this.#keyFor(reference, server));
+      this.#join(keyOf(server), this.#keyFor(reference, server));
+  }
+
+  /** A reused address or name can make two topologies meet. They remain two. */
+  #join(a: string, b: string): void {
+    if (!this.#areApart(a, b)) this.#unions.join(a, b);
+  }
+
+  #areApart(a: string, b: string): boolean {
+    const [left = [], right = []] = [a, b].map((key) =>
+      this.#masters.filter((s) => this.#unions.root(keyOf(s)) === this.#unions.root(key)),
+    );
+    const pairs = left.flatMap((one) => right.map((other) => areStrangers(one, other)));
+    return pairs.length > 0 && pairs.every(Boolean);
   }
 
   /**
@@ -125,7 +148,7 @@ class Grouping {
     const areRelated = wouldFollow && isAddress(wouldFollow.ip) ? inOneProject : areNeighbors;
     if (!master || !(asleep || areRelated(master.row, server.row))) return;
     if (asleep && master.asleep && !this.#spokenOf.has(master) && !hasCrashed(master)) return;
-    this.#unions.join(keyOf(server), keyOf(master));
+    this.#join(keyOf(server), keyOf(master));
     this.#spokenOf.add(server).add(master);
   }
 
@@ -163,7 +186,7 @@ class Grouping {
     if (!sentinel.told) return this.#wouldWatch(sentinel);
     return sentinelMentions(sentinel.told).map(({ name, data, sentinels }) => {
       const [key = '', ...rest] = data.map((reference) => this.#keyFor(reference, sentinel));
-      for (const other of rest) this.#unions.join(key, other);
+      for (const other of rest) this.#join(key, other);
       return { sentinel, name, key, others: sentinels };
     });
   }
@@ -311,7 +334,8 @@ class Grouping {
   #placeLoneSentinels(drafts: Map<string, Draft>): void {
     const placed = new Set([...drafts.values()].flatMap(({ members }) => [...members]));
     for (const sentinel of this.servers.filter((s) => s.kind === 'sentinel' && !s.ours && !placed.has(s))) {
-      const master = (sentinel.told || hasCrashed(sentinel)) && projectMaster(sentinel, this.servers);
+      const master =
+        (sentinel.told || sentinel.locked || hasCrashed(sentinel)) && projectMaster(sentinel, this.servers);
       const intended = master && drafts.get(this.#unions.root(keyOf(master)));
       if (intended && !sentinel.wouldMonitor?.length) {
         intended.members.add(sentinel);
@@ -319,7 +343,7 @@ class Grouping {
       }
       // If a sentinel has not run since it was discovered and its master is not here either, its file may be long
       // outdated.
-      if (!sentinel.told && sentinel.before === undefined) continue;
+      if (!sentinel.told && !sentinel.locked && sentinel.before === undefined) continue;
       const { before } = sentinel;
       const company = [...drafts.values()].find(
         ({ members }) => before !== undefined && [...members].some((s) => s.before === before),
@@ -338,22 +362,3 @@ class Grouping {
 /** A data node's replication state. */
 const historyOf = (server: ServerRecord | undefined) =>
   server?.told?.kind === 'data' ? server.told.replication : undefined;
-
-/** Disjoint sets of keys (union-find). */
-class DisjointSets {
-  readonly #parent = new Map<string, string>();
-
-  /** The key that represents a key's set. */
-  root(key: string): string {
-    const parent = this.#parent.get(key);
-    if (parent === undefined || parent === key) return key;
-    const root = this.root(parent);
-    this.#parent.set(key, root);
-    return root;
-  }
-
-  join(a: string, b: string): void {
-    const [x, y] = [this.root(a), this.root(b)];
-    if (x !== y) this.#parent.set(x, y);
-  }
-}

@@ -1,4 +1,5 @@
 import { isAddress, isPublic } from '../../domain/addresses';
+import { shareHistory } from '../../domain/failover/histories';
 import { SLOT_COUNT } from '../../domain/slots/slot-ranges';
 import { hasAddress, hostnamesOf, isHostAlias, isLocalhost } from './address-resolver';
 import { areNeighbors, inOneProject, projectOf, serviceOf } from './compose';
@@ -138,6 +139,12 @@ function sharesHistory({ told: master }: ServerRecord, { told: replica }: Server
   if (master?.kind !== 'data' || replica?.kind !== 'data') return false;
   const { replicationId, former } = master.replication;
   return [replicationId, former?.id].includes(replica.replication.replicationId);
+}
+
+/** Whether two masters have neither their Compose project nor any replication history in common. */
+export function areStrangers(a: ServerRecord, b: ServerRecord): boolean {
+  if (!a.told || !b.told || ![a, b].every(({ row, ours }) => ours || projectOf(row))) return false;
+  return projectOf(a.row) !== projectOf(b.row) && !shareHistory({ answer: a.told }, { answer: b.told });
 }
 
 /** Whether a host looks like a server outside this engine, which is merely unreachable now. */

@@ -118,6 +118,8 @@ export interface ServerRecord {
    * group.
    */
   readonly asleep?: boolean;
+  /** It has never let us in, so its kind is only a guess. */
+  readonly locked?: boolean;
   /** For a container that has stopped: the addresses that it had. The engine no longer lists them. */
   readonly hadAddresses?: readonly string[];
   /** Its current answer; undefined if it is not running or does not respond. */

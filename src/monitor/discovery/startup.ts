@@ -70,7 +70,7 @@ const BITNAMI_FILE = /^BITNAMI_APP_NAME=((?:redis|valkey)(?:-sentinel)?)/;
 /** By then a server listens, even on a busy machine. ms */
 const STARTING_MS = 10_000;
 
-const SENTINEL_PORT = 26_379;
+export const SENTINEL_PORT = 26_379;
 
 /** Reads how a container's server was started. @throws Failure, Cancelled */
 export async function readStartup(engine: Engine, id: string): Promise<Startup> {
@@ -139,7 +139,17 @@ async function inScript(
 ): Promise<CommandLine | undefined> {
   const name = command.findLast((word) => /^\S+\.sh$/.test(word));
   const script = name && ((await read(name)) ?? (await read(posix.resolve('/usr/local/bin', name))));
-  return script ? readScript(script, env) : undefined;
+  const starts = readScript(script ?? '', env);
+  if (starts.length < 2) return starts[0];
+  // A script for several roles has a command for each. The file that it has left shows which one it ran.
+  const fitting: CommandLine[] = [];
+  for (const start of starts) {
+    const file = await read(start.configFile);
+    const isForSentinel = directivesIn(file ?? '').some(([directive]) => directive === 'sentinel');
+    const isUnknown = start.configFile === undefined || start.configFile.includes('$');
+    if (isUnknown || (file !== undefined && isForSentinel === start.sentinel)) fitting.push(start);
+  }
+  return fitting.length === 1 ? fitting[0] : undefined;
 }
 
 /** The server changes to its `dir` before it reads these files, so relative paths start there. */

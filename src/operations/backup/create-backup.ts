@@ -42,6 +42,7 @@ import { readBack } from './read-back';
 /**
  * Saves the data of a topology at a single moment into a volume on its engine. Writes only wait while the masters fork.
  * The copies are read back. On failure or cancellation nothing is left behind.
+ * @param only the nodes to save, whatever their roles, instead of all masters
  * @throws Failure, Cancelled
  */
 export async function createBackup(
@@ -49,12 +50,13 @@ export async function createBackup(
   topologyId: string,
   name: string,
   operation: OperationContext,
+  only?: DataMasters,
 ): Promise<Backup> {
   const engine = await monitor.connect();
   const taken = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
   const problem = backupNameProblem(name, taken);
   if (problem) throw new Failure(text('The backup was not created'), { next: problem });
-  const masters = await dataMasters(monitor, topologyId);
+  const masters = only ?? (await dataMasters(monitor, topologyId));
   const id = randomUUID();
   try {
     const shards = await copyDumpFiles(monitor, engine, masters, { id, name: name.trim() }, operation);

@@ -11,6 +11,7 @@ import {
   replicationUser,
   writeLosses,
 } from '../../domain/failover/readiness';
+import { leftBehind, unaskedInPromotion } from '../../domain/failover/unaccounted';
 import { Failure } from '../../domain/failure';
 import { refuseLoss } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
@@ -24,6 +25,7 @@ import { connectNodes, explained, type FailoverNode } from '../node-handle';
 import { memoryAfterEviction } from '../read-memory';
 import { readSettings } from '../server-settings';
 import { settleAll } from '../wait';
+import { demandAllSentinels } from './find-sentinels';
 import { skippedWrites } from './skipped-writes';
 
 interface Roles<Node = FailoverNode> {
@@ -55,6 +57,8 @@ export async function checkReadiness(
   operation: OperationContext,
   willBe: (replica: Participant) => Participant = (replica) => replica,
 ): Promise<Readiness> {
+  await demandAllSentinels(monitor, topology);
+  const unasked = master ? [] : unaskedInPromotion(topology, to.place.id);
   const next = willBe(await examine(to));
   // Our own nodes share a network, and cluster nodes are connected to each other already.
   const mustProbe = topology.origin === 'discovered' && topology.shape !== 'cluster';
@@ -84,7 +88,7 @@ export async function checkReadiness(
   const skipped = master ? await skippedWrites(monitor, master, to, next, operation) : [];
   refuseLoss(
     operation,
-    [...skipped, ...unwritable, ...(old ? accessLosses(old, next) : []), ...problems],
+    [...unasked, ...skipped, ...unwritable, ...(old ? accessLosses(old, next) : []), ...problems],
     text('Nothing was changed. Correct that first, or fail over to another replica.'),
   );
   const unchecked = [next, ...followers.map(({ facts }) => facts)]
@@ -101,6 +105,7 @@ export async function checkReadiness(
       ...problems,
       ...(old ? differenceRemarks(old, next) : []),
       ...unchecked,
+      ...(master ? leftBehind(topology, master.place.id) : []),
     ],
   };
 }

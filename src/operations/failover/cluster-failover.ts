@@ -7,7 +7,7 @@ import { configSignature } from '../../domain/parse/cluster-nodes';
 import type { ClusterView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { isReached } from '../../domain/topology';
-import { ServerError } from '../../redis/reply';
+import { NoReply, ServerError } from '../../redis/reply';
 import { type FailoverNode, readClusterView, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { NotYet, rest, waitUntil } from '../wait';
@@ -72,7 +72,11 @@ export async function clusterFailover(
   steps: StepLog,
 ): Promise<number> {
   const began = performance.now();
-  const [reply] = await to.order([command], 1000);
+  // A command whose reply is late may still be executed, so the roles decide.
+  const [reply] = await to.order([command], 1000).catch((error: unknown) => {
+    if (!(error instanceof NoReply)) throw error;
+    return [];
+  });
   if (reply instanceof ServerError)
     throw new Failure(text('{0} refuses to become master', to.name), { why: reply.message });
   let [now, before] = ['no reply', 'no reply'];

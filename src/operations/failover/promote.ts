@@ -22,9 +22,11 @@ import { connectNodes, explained, type FailoverNode, roleOf } from '../node-hand
 import { settleAll } from '../wait';
 import { checkReadiness, type Readiness, readConsequences, replicaOfRefusal } from './check-readiness';
 import { clusterFailover, proveClusterAgrees } from './cluster-failover';
+import { keepOverwritten } from './keep-overwritten';
 import { rejoinAsReplicas } from './rejoin-as-replica';
+import { prepareSavingRoles, type SaveRoles } from './save-roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from './sentinel-failover';
-import { makeMaster, proveRoles, redirect, StepLog, saveConfigurations } from './switch-roles';
+import { makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
 
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
 const ELECTED_MS = 15_000;
@@ -69,6 +71,10 @@ async function carryOut(
       throw explained(text('{0} was not promoted', to.name), error);
     },
   );
+  steps.remarks.push(...(await keepOverwritten(monitor, topology, promotion.overwrites, operation)));
+  // Comparing takes time, in which the master may have returned or been replaced.
+  if (promotion.overwrites.length > 0) planned(await monitor.query(topology.id), promotion.to.id, method);
+  const saveRoles = await prepareSavingRoles(monitor, topology);
   throwIfCancelled(operation.signal);
   const engine = await monitor.connect();
   const fenced = topology.nodes.find((n) => n.id === promotion.fenced?.id);
@@ -88,6 +94,7 @@ async function carryOut(
     others: others.filter((node) => !readiness.stranded.includes(node)),
     readiness,
     steps,
+    saveRoles,
   };
   let checks: readonly Check[];
   try {
@@ -195,6 +202,7 @@ interface Promoting {
   readonly others: readonly FailoverNode[];
   readonly readiness: Readiness;
   readonly steps: StepLog;
+  readonly saveRoles: SaveRoles;
 }
 
 async function electReplica(
@@ -217,7 +225,7 @@ async function electReplica(
 async function promoteReplica(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
-  { to, others, readiness, steps }: Promoting,
+  { to, others, readiness, steps, saveRoles }: Promoting,
   sentinels: readonly FailoverNode[],
 ): Promise<Check[]> {
   const { log } = monitor;
@@ -236,7 +244,7 @@ async function promoteReplica(
   } finally {
     await update?.master(to.place).catch(warn);
     await update?.settings().catch(warn);
-    steps.remarks.push(...(await saveConfigurations([to, ...others], log)));
+    steps.remarks.push(...(await saveRoles(to, others)));
   }
   if (sentinels.length > 0) {
     const { what, outcome, evidence } = await proveSentinelsReport(to, sentinels, monitoredName(topology));

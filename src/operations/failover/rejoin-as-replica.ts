@@ -2,12 +2,14 @@ import { posix } from 'node:path';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readPlainFile } from '../../docker/files';
 import { withChange } from '../../domain/config/edit';
+import { saveObstacle } from '../../domain/config/saving';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { errorMessage } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { readStartConfigs } from '../start-config';
 import type { StepLog } from './switch-roles';
 
 interface Rejoining {
@@ -35,7 +37,11 @@ export async function rejoinAsReplicas(
     const node = topology.nodes.find((n) => n.id === ref.id);
     const stopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
     try {
-      const restore = node && stopped && (await rewrite(engine, node.container.id, master));
+      const restore =
+        node &&
+        stopped &&
+        (await mayRewrite(monitor, topology, ref, master)) &&
+        (await rewrite(engine, node.container.id, master));
       if (restore) {
         restores.push(restore);
         steps.note(text('{0} will come back as a replica', ref.name));
@@ -50,6 +56,20 @@ export async function rejoinAsReplicas(
     for (const restore of restores) await restore();
   };
   return { untold, undo };
+}
+
+/** A file that others use would make them replicas too, and one that the command overrides has no effect. */
+async function mayRewrite(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  node: NodeRef,
+  master: NodeRef,
+): Promise<boolean> {
+  if (topology.origin !== 'discovered') return true;
+  const start = (await readStartConfigs(monitor, topology)).get(node.id);
+  const obstacle =
+    start && saveObstacle(start, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
+  return obstacle !== 'shared' && obstacle !== 'overridden';
 }
 
 /**

@@ -15,6 +15,7 @@ import { connectNodes, explained, openConnections } from '../node-handle';
 import { checkReadiness, readConsequences } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
 import { rejoinAsReplicas } from './rejoin-as-replica';
+import { prepareSavingRoles } from './save-roles';
 import { failOverSentinel, readDeployment } from './sentinel-failover';
 import { type FailoverContext, failOverReplication, NotFollowing, StepLog } from './switch-roles';
 
@@ -76,6 +77,7 @@ export async function execute(
     steps,
     log: monitor.log,
     vet,
+    saveRoles: await prepareSavingRoles(monitor, topology),
     onPromoted: () => {
       isPromoted = true;
     },

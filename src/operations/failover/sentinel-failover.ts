@@ -1,7 +1,9 @@
 import { assertChecks, type Check } from '../../domain/checks';
+import { isSaveError, unsavedRemarks } from '../../domain/config/saving';
 import type { FailoverOutcome, NodeRef } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
+import { maskSecrets } from '../../domain/mask';
 import { monitoredName, sentinelViews } from '../../domain/node-health';
 import { NEVER } from '../../domain/operation-context';
 import { fieldsOf, sentinelView } from '../../domain/parse/sentinel';
@@ -13,6 +15,7 @@ import { ServerError } from '../../redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, isAt } from '../node-handle';
 import { savedMonitorOptions } from '../sentinel-settings';
+import { readSettings } from '../server-settings';
 import { checkUntil } from '../verify/checks';
 import { announceMaster, helloSenders, requestEpoch } from './sentinel-election';
 import { type FailoverContext, proveRoles, SETTLE_MS, type StepLog, switchRoles } from './switch-roles';
@@ -39,7 +42,20 @@ export async function readDeployment(
   const lone = new Map<FailoverNode, string[][]>();
   if (sentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
     for (const s of sentinels) lone.set(s, await savedMonitorOptions(await monitor.connect(), s, name));
-  return { name, login: await monitor.credentials.loginOf(topology.id, 'sentinel'), lone };
+  const needsLogin =
+    topology.origin === 'created' || (lone.size > 0 && !(await hasOpenDataNodes(monitor, topology)));
+  return {
+    name,
+    login: needsLogin ? await monitor.credentials.loginOf(topology.id, 'sentinel') : undefined,
+    lone,
+  };
+}
+
+/** A sentinel saves the login that it gets, so it must not get ours if it has worked without one. */
+async function hasOpenDataNodes(monitor: EngineMonitor, { nodes }: TopologySnapshot): Promise<boolean> {
+  const node = nodes.find(({ answer }) => answer.kind === 'data');
+  const rules = node && (await readSettings(await monitor.connectionTo(node.id))).users?.get('default');
+  return ['on', 'nopass'].every((rule) => rules?.includes(rule));
 }
 
 /**
@@ -68,11 +84,10 @@ export async function failOverSentinel(
     const update = await prepareSentinels(sentinels, deployment, steps, log);
     return async () => {
       const warn = (error: unknown) => log.warn(errorMessage(error));
-      await update.master(to.place).catch(warn);
+      await update.master(to.place).then(() => steps.note(text('The sentinels report {0}', to.name)), warn);
       // Writers do not wait for this, but a sentinel without a password soon considers the new master down.
       settings = update.settings();
       settings.catch(warn);
-      steps.note(text('The sentinels report {0}', to.name));
     };
   });
   await settings;
@@ -143,7 +158,9 @@ export async function prepareSentinels(
   log: Log,
 ): Promise<SentinelUpdate> {
   if (lone.size > 0) {
-    const tellings = await Promise.all([...lone].map(([s, saved]) => replaceMonitor(s, name, login, saved)));
+    const tellings = await Promise.all(
+      [...lone].map(([s, saved]) => replaceMonitor(s, name, login, saved, steps)),
+    );
     return {
       master: async (at) => void (await Promise.all(tellings.map((update) => update.master(at)))),
       settings: async () => void (await Promise.all(tellings.map((update) => update.settings()))),
@@ -179,18 +196,30 @@ async function replaceMonitor(
   name: string,
   login: Login | undefined,
   saved: readonly string[][],
+  steps: StepLog,
 ): Promise<SentinelUpdate> {
   const hasOwnLogin = saved.some((command) => command.includes('auth-pass'));
   const again = await monitorCommands(sentinel.connection, name, hasOwnLogin ? undefined : login);
-  const say = async (commands: readonly (readonly string[])[], withinMs: number) => {
-    const replies = await sentinel.order(commands, withinMs);
-    const refused = replies.find((r) => r instanceof ServerError);
-    if (refused instanceof ServerError)
-      throw new Failure(text('{0} does not monitor the new master', sentinel.name), { why: refused.message });
-  };
+  const errorsOf = async (commands: readonly (readonly string[])[], withinMs: number): Promise<string[]> =>
+    (await sentinel.order(commands, withinMs)).flatMap((reply) =>
+      reply instanceof ServerError ? reply.message : [],
+    );
   return {
-    master: (at) => say(again.master(at.ip, at.port), HEAR_MS),
-    settings: () => say([...saved, ...again.settings], 5000),
+    master: async (at) => {
+      const errors = await errorsOf(again.master(at.ip, at.port), HEAR_MS);
+      if (errors.some(isSaveError))
+        steps.remarks.push(...unsavedRemarks([{ node: sentinel.name, obstacle: 'readOnly' }]));
+      const why = errors.find((error) => !isSaveError(error));
+      if (why) throw new Failure(text('{0} does not monitor the new master', sentinel.name), { why });
+    },
+    // Whether the sentinel works with the new master is read back afterwards.
+    settings: async () => {
+      const why = (await errorsOf([...saved, ...again.settings], 5000)).find((error) => !isSaveError(error));
+      if (why)
+        steps.remarks.push(
+          text('{0} did not get all its settings back ({1}).', sentinel.name, maskSecrets(why)),
+        );
+    },
   };
 }
 

@@ -7,7 +7,6 @@ import {
   type NodeRef,
   PROMOTE,
   RELEASE,
-  REWRITE,
   type RedisCommand,
   replicaOfCommand,
   type SwitchPlan,
@@ -23,6 +22,7 @@ import { type FailoverNode, roleOf } from '../node-handle';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced } from './catch-up';
 import type { WritePause } from './pause-writes';
+import type { SaveRoles } from './save-roles';
 
 /**
  * The switch does not start with less of the write pause left than this, because demotion and promotion must both fit
@@ -41,6 +41,7 @@ export interface FailoverContext {
   readonly isWritable: boolean;
   /** A last check of the replica, while writes are paused and it has caught up. If it throws, nothing is changed. */
   readonly vet?: (() => Promise<void>) | undefined;
+  readonly saveRoles: SaveRoles;
   /** Called once the replica has confirmed that it is master. After that, there is no way back. */
   readonly onPromoted: () => void;
 }
@@ -93,7 +94,7 @@ export async function switchRoles(
     // Also if a node does not follow: otherwise, the others would return to their old roles when they restart.
     if (following) {
       await following;
-      steps.remarks.push(...(await saveConfigurations([to, master, ...others], log)));
+      steps.remarks.push(...(await context.saveRoles(to, [master, ...others])));
     }
   }
   for (const outcome of await following) if (outcome.status === 'rejected') throw outcome.reason;
@@ -309,31 +310,6 @@ export async function failOverReplication(
  * How long replicas may take to follow, and sentinels and nodes to agree, in ms. A full synchronization may be needed.
  */
 export const SETTLE_MS = 20_000;
-
-/**
- * Saves the replication settings so that they survive a restart. Servers without a writable configuration file reject
- * this.
- * @returns a remark that names those servers, if there are any
- */
-export async function saveConfigurations(actors: readonly FailoverNode[], log: Log): Promise<Text[]> {
-  const unsaved = await Promise.all(
-    actors.map(async (a) => {
-      const [reply] = await a.connection.batch([REWRITE], 5000).catch((error: unknown) => [error]);
-      if (reply === 'OK') return [];
-      log.warn(`${a.name}: its configuration was not saved: ${errorMessage(reply)}`);
-      return [a.name];
-    }),
-  );
-  const names = unsaved.flat().join(', ');
-  return names === ''
-    ? []
-    : [
-        text(
-          'The new roles could not be saved on {0}, so they start in their old roles after a restart.',
-          names,
-        ),
-      ];
-}
 
 /**
  * Checks that there is exactly one master, that every participating replica follows it, and that writes reach the

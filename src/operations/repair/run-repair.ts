@@ -3,9 +3,10 @@ import { allowsFixedAddress } from '../../docker/helper-container';
 import { exitReport } from '../../docker/logs';
 import { connectNetwork } from '../../docker/networks';
 import { startableNodes } from '../../domain/capabilities';
+import { unsavedRemarks } from '../../domain/config/saving';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { promotions, shardFor } from '../../domain/failover/plan-failover';
-import { Cancelled, Failure, throwIfCancelled } from '../../domain/failure';
+import { Cancelled, existing, Failure, throwIfCancelled } from '../../domain/failure';
 import { LossRefused } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
 import { planRepair } from '../../domain/repair/plan-repair';
@@ -15,17 +16,20 @@ import {
   type JoinStep,
   type Planned,
   type PromoteStep,
+  plansIn,
   type RepairPlan,
   type RepairStep,
   shownStep,
 } from '../../domain/repair/repair-plan';
 import { type KeyCounts, slotsToCount } from '../../domain/repair/settle-slots';
+import { whyStuck } from '../../domain/repair/why-stuck';
 import type { TopologySnapshot } from '../../domain/snapshot';
-import { text } from '../../domain/text';
+import { joinTexts, type Text, text } from '../../domain/text';
 import { containerOf, findNodeByName, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { needPromotionFirst } from '../failover/keep-newest-copy';
+import { keepOverwritten } from '../failover/keep-overwritten';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
 import { startNodes, unpauseNodes } from '../lifecycle';
@@ -35,15 +39,18 @@ import { explained } from '../node-handle';
 import { renewCertificate } from '../tls/renew-certificate';
 import { confirmStarted } from '../verify/node-states';
 import { NotYet, rest, waitUntil } from '../wait';
+import { fitToSetup } from './fit-plan';
 import { recreateNode } from './recreate-node';
 import { renewSentinelId } from './renew-sentinel-id';
 import type { RepairContext } from './repair-context';
 import { demandReturnable, returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
+import { refusalForUnasked } from './unasked-nodes';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in
  * a state from which the repair can be planned anew, so one that failed or was cancelled can be continued.
+ * @returns what the result has to mention: backups, and what a restart would undo
  * @throws Failure when the topology has changed since the plan was shown, or when a step fails; Cancelled between steps
  */
 export async function runRepair(
@@ -51,7 +58,7 @@ export async function runRepair(
   topologyId: string,
   agreed: RepairPlan,
   operation: OperationContext,
-): Promise<void> {
+): Promise<Text[]> {
   try {
     const plan = findSamePlan(agreed, await prepareRepair(context, topologyId, agreed.repair));
     if (!plan)
@@ -59,17 +66,21 @@ export async function runRepair(
         next: text('Use {0} again to see the current plan.', userAction('repair')),
         remedies: ['retry'],
       });
+    const topology = existing(context.diagnostics.examined(topologyId));
+    const remarks = await keepOverwritten(context.monitor, topology, plan.overwrites ?? [], operation);
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
-      await one(context, topologyId, step, operation).catch((error: unknown) => {
+      await one(context, topologyId, step, operation, remarks).catch((error: unknown) => {
         throw midway(
           explained(text('The repair failed on {0}', step.node.name), error),
           i,
           plan.steps.length,
+          remarks,
         );
       });
     }
+    return [...remarks, ...(plan.remarks ?? [])];
   } finally {
     await context.monitor.askAll(topologyId);
   }
@@ -80,26 +91,25 @@ async function one(
   topologyId: string,
   step: RepairStep,
   operation: OperationContext,
+  remarks: Text[],
 ): Promise<void> {
   const topology = await seen(context, topologyId);
   const hindrance = step.unless?.(topology);
   if (hindrance) throw new Failure(hindrance);
   await operation.proveLock?.();
-  await doStep(context, topology, step, operation);
+  await doStep(context, topology, step, operation, remarks);
   if (step.until) await waitForCondition(context, topologyId, step.node, step.until, operation.signal);
   if (step.restMs) await rest(step.restMs, operation.signal);
 }
 
 async function seen({ monitor, diagnostics }: RepairContext, topologyId: string): Promise<TopologySnapshot> {
   await monitor.askAll(topologyId);
-  const topology = diagnostics.examined(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
-  return topology;
+  return existing(diagnostics.examined(topologyId));
 }
 
 const LOOK_MS = 500;
 
-/** @throws Failure with what was last missing, or as soon as the step's node has exited; Cancelled */
+/** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
 async function waitForCondition(
   context: RepairContext,
   topologyId: string,
@@ -107,7 +117,9 @@ async function waitForCondition(
   { what, lacks, withinMs }: Condition,
   signal: AbortSignal,
 ): Promise<void> {
+  let isWaiting = false;
   const test = async () => {
+    isWaiting = false;
     const topology = await seen(context, topologyId);
     const lacking = lacks(topology);
     if (lacking === undefined) return true;
@@ -115,38 +127,58 @@ async function waitForCondition(
     const exit =
       silent && (await exitReport(await context.monitor.connect(), containerOf(silent).id, signal));
     if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
+    isWaiting = true;
     return new NotYet(lacking);
   };
-  await waitUntil(what, test, { signal, timeoutMs: withinMs, everyMs: LOOK_MS });
+  await waitUntil(what, test, { signal, timeoutMs: withinMs, everyMs: LOOK_MS }).catch(
+    async (error: unknown) => {
+      if (!isWaiting || !(error instanceof Failure)) throw error;
+      const { topology, findings } = existing(await context.diagnostics.diagnose(topologyId, signal));
+      if (lacks(topology) === undefined) return;
+      const { evidence, next } = whyStuck(id, topology, findings);
+      throw new Failure(error.what, {
+        why: [error.why, ...evidence].join('; '),
+        next,
+        remedies: error.remedies,
+      });
+    },
+  );
 }
 
 /** Adds to a failure how many steps were completed. */
-function midway(error: unknown, done: number, of: number): unknown {
-  if (!(error instanceof Failure) || error instanceof LossRefused || done === 0) return error;
+function midway(error: unknown, done: number, of: number, remarks: readonly Text[]): unknown {
+  if (!(error instanceof Failure) || error instanceof LossRefused || done + remarks.length === 0)
+    return error;
   const how = text('{0} of {1} steps are done. Use {2} again to continue.', done, of, userAction('repair'));
   return new Failure(error.what, {
     why: error.why,
-    next: error.next ? text('{0} {1}', error.next, how) : how,
+    next: joinTexts([...(error.next ? [error.next] : []), ...remarks, how], ' '),
     remedies: error.remedies.length > 0 ? error.remedies : ['retry', 'showLog'],
     cause: error,
   });
 }
 
-/** Executes one step of a repair. @throws Failure, Cancelled */
+/** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
 async function doStep(
   context: RepairContext,
   topology: TopologySnapshot,
   step: RepairStep,
   operation: OperationContext,
+  remarks: Text[],
 ): Promise<void> {
   const { monitor, migrations } = context;
   switch (step.kind) {
-    case 'command':
-      return sendCommands(monitor, topology.id, step);
+    case 'command': {
+      const obstacle = await sendCommands(monitor, topology, step);
+      if (obstacle && obstacle !== step.obstacle)
+        remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
+      return;
+    }
     case 'returnKeys':
       return returnKeys(context, topology, step, operation);
     case 'takeOver':
-      return takeOver(monitor, topology, step, operation);
+      remarks.push(...(await takeOver(monitor, topology, step, operation)));
+      return;
     case 'failOver':
       await runFailover(monitor, topology.id, step.node.id, operation);
       return;
@@ -189,8 +221,7 @@ export async function prepareRepair(
   const engine = await monitor.connect();
   await monitor.askAll(topologyId);
   await diagnostics.examine(topologyId);
-  const topology = diagnostics.examined(topologyId);
-  if (!topology) throw new Failure(text('This topology no longer exists.'));
+  const topology = existing(diagnostics.examined(topologyId));
   const nodes = new MigrationNodes(monitor, topology);
   try {
     const planned = planRepair(
@@ -203,7 +234,10 @@ export async function prepareRepair(
     if (planned.kind === 'repair')
       for (const step of planned.steps)
         if (step.kind === 'returnKeys') await demandReturnable(nodes.of(step.node.id), step);
-    return planned;
+    const refusal = await refusalForUnasked(monitor, topology, repair);
+    return refusal ?? (await fitToSetup(monitor, topology, planned));
+  } catch (error) {
+    throw explained(text('{0} could not be checked', topology.name), error);
   } finally {
     nodes.close();
   }
@@ -264,7 +298,7 @@ async function keyCounts(
  * further loss.
  */
 function findSamePlan(agreed: RepairPlan, now: Planned): RepairPlan | undefined {
-  const ways = now.kind === 'choose' ? now.ways.map((w) => w.plan) : now.kind === 'repair' ? [now] : [];
+  const ways = plansIn(now);
   const losesNoMore = ({ discards = [] }: RepairPlan) =>
     discards.every((id) => agreed.discards?.includes(id));
   return ways.find((way) => wording(way) === wording(agreed) && losesNoMore(way));
@@ -285,7 +319,7 @@ async function takeOver(
   topology: TopologySnapshot,
   { node: to, kills }: PromoteStep,
   operation: OperationContext,
-): Promise<void> {
+): Promise<readonly Text[]> {
   const shard = shardFor(topology, to.id);
   const node = topology.nodes.find((n) => n.id === to.id);
   const [way] = shard && node ? promotions(topology, shard, node) : [];
@@ -294,7 +328,7 @@ async function takeOver(
     throw new Failure(
       text('{0} is still running and may be serving clients, so it is not replaced', way.fenced.name),
     );
-  await promote(monitor, topology.id, to.id, way.method, operation);
+  return (await promote(monitor, topology.id, to.id, way.method, operation)).remarks ?? [];
 }
 
 /** Connects a node's running container to a network. @throws Failure, Cancelled */

@@ -1,55 +1,90 @@
+import { isSaveError, type SaveObstacle } from '../../domain/config/saving';
 import type { RedisCommand } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
-import { type CommandStep, PASSWORD, shownCommand } from '../../domain/repair/repair-plan';
+import { maskSecrets } from '../../domain/mask';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import { type CommandStep, changesOf, PASSWORD, shownCommand } from '../../domain/repair/repair-plan';
 import type { Login } from '../../domain/secrets';
+import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { type Reply, ServerError } from '../../redis/reply';
+import type { NodeConnection } from '../../redis/connection';
+import { NoReply, type Reply, ServerError } from '../../redis/reply';
+import { readStartConfigs, saveSettings } from '../start-config';
 
 /** The server may rewrite its configuration file, or add or delete thousands of slots. In ms. */
 const ANSWER_MS = 20_000;
 
-const NOT_SAVED = /^ERR (Rewriting config file|Failed to save config)/;
-
-/** Sends a step's commands to its node. @throws Failure with the node, the command and the server's reply */
+/**
+ * Sends a step's commands to its node, and saves what they change.
+ * @returns why a restart may undo that; undefined if nothing was found
+ * @throws Failure with the node, the command and the server's reply; connection errors
+ */
 export async function sendCommands(
   monitor: EngineMonitor,
-  topologyId: string,
+  topology: TopologySnapshot,
   step: CommandStep,
-): Promise<void> {
-  const [replication, sentinel] = await Promise.all([
-    monitor.credentials.loginOf(topologyId, 'replication'),
-    monitor.credentials.loginOf(topologyId, 'sentinel'),
-  ]);
-  const wanted = [...step.commands, ...(sentinel ? (step.withPassword ?? []) : [])];
+): Promise<SaveObstacle | undefined> {
+  const logins = await loginsFor(monitor, topology, step);
+  const wanted = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
   const commands = wanted.map((command) => {
-    const full = withLogin(command, { replication, sentinel });
+    const full = withLogin(command, logins);
     if (!full) throw unknownPassword(step);
     return full;
   });
+  const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
-  const replies = await connection.batch(commands, ANSWER_MS).catch((error: unknown) => {
-    throw new Failure(text('Commands could not be sent to {0}', step.node.name), {
-      why: errorMessage(error),
-      remedies: ['retry', 'showLog'],
-      cause: error,
-    });
+  const replies = await connection.batch(commands, ANSWER_MS).catch(async (error: unknown) => {
+    if (await areInEffect(connection, commands)) return [];
+    const what =
+      error instanceof NoReply
+        ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
+        : text('Commands could not be sent to {0}', step.node.name);
+    throw new Failure(what, { why: errorMessage(error), remedies: ['retry', 'showLog'], cause: error });
   });
-  const isDiscovered = monitor.store.get(topologyId)?.origin === 'discovered';
-  for (const [i, reply] of replies.entries()) {
-    const words = refusal(reply);
+  const errors = replies.map(refusal);
+  let obstacle: SaveObstacle | undefined;
+  for (const [i, words] of errors.entries()) {
     if (words === undefined || step.forgives?.some((beginning) => words.startsWith(beginning))) continue;
-    // Other people's files are often mounted read-only. The change is in effect, and they are told which line to edit.
-    if (isDiscovered && NOT_SAVED.test(words)) {
-      monitor.log.warn(`${step.node.name}: ${words}`);
-      continue;
+    monitor.log.warn(`${step.node.name}: ${maskSecrets(words)}`);
+    if (isSaveError(words)) obstacle = 'readOnly';
+    else if (!(await areInEffect(connection, commands.slice(i, i + 1)))) {
+      // The server has gone on with the rest of the pipeline.
+      const done = wanted
+        .filter((command, n) => replies[n] === 'OK' && command[0] !== 'MULTI')
+        .map(shownCommand);
+      throw new Failure(text('{0} rejects {1}', step.node.name, shownCommand(wanted[i] ?? [])), {
+        why: words,
+        ...(done.length > 0 && { next: text('It has executed {0}.', done.join('; ')) }),
+        remedies: ['retry', 'showLog'],
+      });
     }
-    throw new Failure(text('{0} rejects {1}', step.node.name, shownCommand(wanted[i] ?? [])), {
-      why: words,
-      remedies: ['retry', 'showLog'],
-    });
   }
+  return start ? saveSettings(monitor, start, changesOf(commands)) : obstacle;
+}
+
+/** Servers that were created elsewhere get only the password that the plan has chosen. */
+async function loginsFor(
+  { credentials }: EngineMonitor,
+  { id, origin }: TopologySnapshot,
+  step: CommandStep,
+): Promise<Logins> {
+  const chosen = step.password && { password: step.password() };
+  if (origin !== 'created') return { replication: chosen, sentinel: chosen };
+  return {
+    replication: await credentials.loginOf(id, 'replication'),
+    sentinel: await credentials.loginOf(id, 'sentinel'),
+  };
+}
+
+/** Whether a server reports the settings that these commands were to make. False if that cannot be told. */
+async function areInEffect(connection: NodeConnection, commands: readonly RedisCommand[]): Promise<boolean> {
+  const changes = changesOf(commands);
+  if (changes.length < commands.length) return false;
+  // The caller reports the first error, which says more than this one.
+  const replies = await connection.batch(changes.map(({ name }) => ['CONFIG', 'GET', name])).catch(() => []);
+  return changes.every(({ name, value }, i) => fieldsOf(replies[i])?.get(name) === value);
 }
 
 /** The error in a reply. A transaction returns the errors of its commands inside its reply. */

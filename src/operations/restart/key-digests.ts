@@ -50,7 +50,7 @@ local function digest(key, kind)
   -- Each server chooses its own representation of a HyperLogLog.
   if kind == 'string' and call('GETRANGE', key, 0, 3) == 'HYLL' then return 'hyperloglog' end
   local n = call(size[kind], key)
-  return kind .. ' ' .. (n > (kind == 'string' and ${MOST_BYTES} or ${MOST_ELEMENTS}) and n or read[kind](key))
+  return kind .. ' ' .. (n > (kind == 'string' and ${MOST_BYTES} or ${MOST_ELEMENTS}) and 'of ' .. n or read[kind](key))
 end
 local found = {}
 for _, key in ipairs(ARGV) do
@@ -69,6 +69,9 @@ export interface KeyDigest {
   /** In ms since 1970; -1: never; 0: at a time that the server does not tell exactly. */
   readonly expires: number;
 }
+
+/** False if a digest only tells a value's type or size. */
+export const coversValue = ({ value }: KeyDigest): boolean => /^\w+ [0-9a-f]+$/.test(value);
 
 export const isSameDigest = (a: KeyDigest, b: KeyDigest): boolean =>
   a.value === b.value && (a.expires === b.expires || Math.min(a.expires, b.expires) === 0);

@@ -29,7 +29,7 @@ export async function renewCertificate(
   const issued = await issueCertificate(monitor, topology, node, operation);
   if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
   if (step.how === 'reload')
-    await sendCommands(monitor, topology.id, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
+    await sendCommands(monitor, topology, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
   if (issued && (step.how === 'restart' || step.how === 'reload'))
     await waitUntilServed(monitor, node, issued, operation);
 }

@@ -1,0 +1,84 @@
+import { type Text, text } from '../text';
+import { directivesIn, lastOf, linesOf } from './directives';
+import type { SettingChange } from './edit';
+
+/** How a server that was created elsewhere is configured when it starts. Contains secrets. */
+export interface StartConfig {
+  /** Its configuration file in the container; undefined if it has none. */
+  readonly path: string | undefined;
+  readonly content: string;
+  /** The options of its command, as configuration lines. They override the file. */
+  readonly options: string;
+  /** False also for a file that is mounted alone, which cannot be replaced. */
+  readonly isWritable: boolean;
+  /** Whether another node starts with the same file. */
+  readonly isShared: boolean;
+  /** Whether something runs before the server that may write the file. */
+  readonly isScripted: boolean;
+}
+
+/** Why a restart would undo a change. `uncertain`: it is written to the file, but that may not be enough. */
+export type SaveObstacle = 'noFile' | 'readOnly' | 'shared' | 'overridden' | 'uncertain';
+
+export interface Unsaved {
+  readonly node: string;
+  readonly obstacle: SaveObstacle;
+}
+
+/** Undefined if a restart keeps these changes once they are written to the file. */
+export function saveObstacle(
+  start: StartConfig,
+  changes: readonly SettingChange[],
+): SaveObstacle | undefined {
+  // A bare --sentinel sets nothing.
+  const settingIn = (name: string, lines: string) =>
+    lastOf(
+      name,
+      directivesIn(lines).filter((words) => words.length > 1),
+    )?.join(' ');
+  if (changes.some(({ name, value }) => (settingIn(name, start.options) ?? value) !== value))
+    return 'overridden';
+  const all = `${start.content}\n${start.options}`;
+  const isNew = changes.some(({ name, value }) => (settingIn(name, all) ?? '') !== value);
+  if (start.path === undefined) return isNew || start.isScripted ? 'noFile' : undefined;
+  if (isNew && start.isShared) return 'shared';
+  if (isNew && !start.isWritable) return 'readOnly';
+  const mayBeIncluded = linesOf('include', all).length > 0 && changes.some(({ value }) => value === '');
+  return start.isScripted || mayBeIncluded ? 'uncertain' : undefined;
+}
+
+/** One sentence for each obstacle. */
+export function unsavedRemarks(unsaved: readonly Unsaved[]): Text[] {
+  return [...new Set(unsaved.map(({ obstacle }) => obstacle))].map((obstacle) => {
+    const names = new Set(unsaved.filter((one) => one.obstacle === obstacle).map(({ node }) => node));
+    return remarkOn(obstacle, [...names].join(', '));
+  });
+}
+
+function remarkOn(obstacle: SaveObstacle, names: string): Text {
+  switch (obstacle) {
+    case 'noFile':
+      return text('On {0}, this lasts until the next restart: there is no configuration file.', names);
+    case 'readOnly':
+      return text(
+        'On {0}, this lasts until the next restart: the configuration file cannot be written.',
+        names,
+      );
+    case 'shared':
+      return text(
+        'On {0}, this lasts until the next restart: other nodes use the same configuration file.',
+        names,
+      );
+    case 'overridden':
+      return text(
+        'On {0}, this lasts until the next restart: the container’s command sets another value.',
+        names,
+      );
+    case 'uncertain':
+      return text('On {0}, a start script or an included file may undo this at the next restart.', names);
+  }
+}
+
+/** Whether a server's error only says that it could not write its file. The command itself has taken effect. */
+export const isSaveError = (message: string): boolean =>
+  /^ERR (Rewriting config file|Failed to save config)/.test(message);

@@ -1,0 +1,58 @@
+/** A password that occurs in a topology that was created elsewhere. */
+export interface KnownPassword {
+  readonly password: string;
+  /** SHA-256, as ACL LIST shows it. */
+  readonly hash: string;
+  /** Whether the user's own configuration has it. If not, we were given it or asked a server for it. */
+  readonly isConfigured: boolean;
+}
+
+export interface LoginChoice {
+  readonly user: string;
+  readonly secret: KnownPassword;
+  /** Whether it may be written to a file. */
+  readonly mayBeSaved: boolean;
+}
+
+/** A user of the master who may run the commands of the link. */
+export interface EligibleUser {
+  readonly name: string;
+  readonly hashes: readonly string[];
+  /** Whether it may write keys, which no link needs. */
+  readonly canWrite: boolean;
+}
+
+export interface LoginFacts {
+  readonly users: readonly EligibleUser[];
+  readonly passwords: readonly KnownPassword[];
+  /** How the node logs in now. */
+  readonly current: { readonly user?: string | undefined; readonly password?: string | undefined };
+  /** The users with which other nodes of its kind log in. */
+  readonly peerUsers: readonly string[];
+}
+
+/**
+ * The login for a replica or sentinel that changes the least: it keeps the node's user, or else its password, or else
+ * does as its peers do. An administrator is never put in place of a user that was made for the link.
+ * @returns undefined if the password of the right user is unknown
+ */
+export function chooseLogin({ users, passwords, current, peerUsers }: LoginFacts): LoginChoice | undefined {
+  const own = passwords.filter(({ password }) => password === current.password);
+  const acceptsOwn = ({ hashes }: EligibleUser): boolean => own.some(({ hash }) => hashes.includes(hash));
+  const preferences: readonly ((user: EligibleUser) => boolean)[] = [
+    ({ name }) => name === current.user,
+    (user) => user.name === 'default' && acceptsOwn(user),
+    acceptsOwn,
+    ({ name }) => peerUsers.includes(name),
+    ({ name, canWrite }) => name === 'default' || !canWrite,
+  ];
+  const meant = preferences.map((fits) => users.filter(fits)).find((some) => some.length > 0);
+  const ordered = [...own, ...passwords.filter(({ isConfigured }) => isConfigured), ...passwords];
+  for (const { name, hashes } of (meant ?? users).toSorted(
+    (a, b) => Number(a.canWrite) - Number(b.canWrite),
+  )) {
+    const secret = ordered.find(({ hash }) => hashes.includes(hash));
+    if (secret) return { user: name, secret, mayBeSaved: meant !== undefined && secret.isConfigured };
+  }
+  return undefined;
+}

@@ -1,0 +1,34 @@
+import type { Finding } from '../findings/rule';
+import type { TopologySnapshot } from '../snapshot';
+import { type Text, text } from '../text';
+import { userAction } from '../user-actions';
+import { problemsIn } from './remaining';
+import { repairText } from './repair';
+
+const MOST_LINES = 3;
+
+/** Why a step on a node has not had its effect, according to a new diagnosis. */
+export function whyStuck(
+  nodeId: string,
+  { nodes }: TopologySnapshot,
+  findings: readonly Finding[],
+): { readonly evidence: readonly string[]; readonly next: Text } {
+  const problems = problemsIn(findings);
+  const nearest = problems.find((finding) => finding.nodes.includes(nodeId)) ?? problems[0];
+  const cause = findings.find(({ id }) => id === nearest?.causedBy) ?? nearest;
+  if (!cause) {
+    const lastEntry = nodes.find(({ id }) => id === nodeId)?.evidence?.log?.at(-1);
+    return {
+      evidence: lastEntry ? [lastEntry.message] : [],
+      next: text(
+        'No fault was found, so it may only need more time. Use {0} to check.',
+        userAction('showNodeLogs'),
+      ),
+    };
+  }
+  const { what, evidence, remedy } = cause;
+  return {
+    evidence: evidence.slice(0, MOST_LINES).map(({ node, words }) => `${node}: ${words}`),
+    next: text('{0}. {1}', what, remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes)),
+  };
+}

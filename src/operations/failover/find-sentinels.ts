@@ -1,0 +1,80 @@
+import {
+  demandUnlocked,
+  isLocked,
+  type SentinelClient,
+  sentinelClients,
+  uninformedSentinels,
+} from '../../domain/failover/unaccounted';
+import { Failure } from '../../domain/failure';
+import { parseClientList } from '../../domain/parse/client-list';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { hostOf } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { settleAll } from '../wait';
+
+const HELLO_CHANNEL = '__sentinel__:hello';
+
+interface Watchers {
+  readonly clients: readonly SentinelClient[];
+  /** Whether anybody listens where sentinels meet. That also shows those that may not name their connections. */
+  readonly hasListeners: boolean;
+}
+
+/** Asks the data nodes who monitors them, because discovery may not have found or placed every sentinel. */
+async function watchersOf(monitor: EngineMonitor, { shape, nodes }: TopologySnapshot): Promise<Watchers> {
+  const replies = await settleAll(
+    nodes
+      .filter(({ answer }) => shape !== 'cluster' && answer.kind === 'data')
+      .map(async ({ id }) =>
+        (await monitor.connectionTo(id)).batch([
+          ['CLIENT', 'LIST', 'TYPE', 'normal'],
+          ['PUBSUB', 'NUMSUB', HELLO_CHANNEL],
+        ]),
+      ),
+  );
+  const listed = replies.flatMap(([list]) => (typeof list === 'string' ? parseClientList(list) : []));
+  return {
+    clients: sentinelClients(listed),
+    hasListeners:
+      !listed.some(({ name }) => name.startsWith('sentinel-')) &&
+      replies.some(([, count]) => Array.isArray(count) && Number(count[1]) > 0),
+  };
+}
+
+/** The servers on this engine that may be behind a connection. */
+const serversAt = ({ store }: EngineMonitor, { host }: SentinelClient): NodeSnapshot[] =>
+  store.topologies
+    .flatMap(({ nodes }) => nodes)
+    .filter(
+      (node) =>
+        node.container && hostOf(node) === host && (isLocked(node) || node.answer.kind === 'sentinel'),
+    );
+
+/** The locked servers that are connected to a topology as its sentinels. @throws Failure, NoRoute, NoReply */
+export async function lockedSentinels(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+): Promise<NodeSnapshot[]> {
+  if (!monitor.store.topologies.some(({ nodes }) => nodes.some(isLocked))) return [];
+  const { clients } = await watchersOf(monitor, topology);
+  return clients.flatMap((client) => serversAt(monitor, client)).filter(isLocked);
+}
+
+/**
+ * Sentinels that are not told of new roles send clients to the old master, and later undo the change.
+ * @throws Failure naming such sentinels; NoRoute, NoReply
+ */
+export async function demandAllSentinels(monitor: EngineMonitor, topology: TopologySnapshot): Promise<void> {
+  const { clients, hasListeners } = await watchersOf(monitor, topology);
+  const sentinels = topology.nodes.filter(({ intended }) => intended === 'sentinel');
+  if (sentinels.filter(isLocked).length * 2 >= sentinels.length) demandUnlocked(sentinels);
+  const uninformed = uninformedSentinels(clients, topology);
+  if (uninformed.length === 0 && !(hasListeners && sentinels.length === 0)) return;
+  demandUnlocked([...new Set(uninformed.flatMap((client) => serversAt(monitor, client)))]);
+  const names = new Set(uninformed.map((client) => serversAt(monitor, client)[0]?.name ?? client.host));
+  throw new Failure(text('{0} is monitored by sentinels that cannot be told of new roles', topology.name), {
+    why: [...names].join(', ') || `${HELLO_CHANNEL} has subscribers`,
+    next: text('Nothing was changed. Send SENTINEL FAILOVER to one of them, or stop them first.'),
+  });
+}

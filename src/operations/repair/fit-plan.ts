@@ -1,0 +1,150 @@
+import { saveObstacle, type Unsaved, unsavedRemarks } from '../../domain/config/saving';
+import { nodeByRef, REWRITE, type RedisCommand } from '../../domain/failover/failover-plan';
+import { chooseLogin } from '../../domain/repair/choose-login';
+import {
+  type CommandStep,
+  changesOf,
+  mapPlans,
+  type NoRepair,
+  noRepair,
+  onlyMaster,
+  PASSWORD,
+  type Planned,
+  plansIn,
+  type RepairPlan,
+  type RepairStep,
+} from '../../domain/repair/repair-plan';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { masterOf } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { type NodeStart, readStartConfigs } from '../start-config';
+import { type LinkLogins, readLinkLogins } from './link-logins';
+
+const commandsOf = (step: RepairStep): RedisCommand[] =>
+  step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];
+
+const hasPassword = (command: RedisCommand): boolean => command.includes(PASSWORD);
+
+const configures = (step: RepairStep): step is CommandStep =>
+  step.kind === 'command' && changesOf(step.commands).length > 0;
+
+/**
+ * Fits plans to servers that were created elsewhere: links get the setup's own logins, only the changed lines are
+ * saved, and the plan says what a restart would undo.
+ * @throws Failure, and connection errors
+ */
+export async function fitToSetup(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  planned: Planned,
+): Promise<Planned> {
+  const steps = plansIn(planned).flatMap((plan) => plan.steps);
+  if (topology.origin !== 'discovered' || !steps.some(configures)) return planned;
+  const starts = await readStartConfigs(monitor, topology);
+  const needsLogins = steps.flatMap(commandsOf).some(hasPassword);
+  const logins = needsLogins ? await readLinkLogins(monitor, topology, starts) : undefined;
+  return mapPlans(planned, (plan) => {
+    const fitted = logins ? withLogins(plan, topology, logins) : plan;
+    return fitted.kind === 'cannot' ? fitted : withSaving(fitted, starts);
+  });
+}
+
+function withLogins(plan: RepairPlan, topology: TopologySnapshot, logins: LinkLogins): RepairPlan | NoRepair {
+  const steps: RepairStep[] = [];
+  const unwritten: string[] = [];
+  for (const step of plan.steps) {
+    const node = nodeByRef(topology, step.node);
+    const fitted =
+      step.kind === 'command' && node
+        ? withLogin(step, node, loginTarget(node, plan, topology), topology, logins)
+        : step;
+    if (fitted.kind === 'cannot') return fitted;
+    if (commandsOf(step).includes(REWRITE) && !commandsOf(fitted).includes(REWRITE))
+      unwritten.push(step.node.name);
+    steps.push(fitted);
+  }
+  const remark = text(
+    'On {0}, this lasts until the next restart: the login that this tool uses is not written to a file.',
+    unwritten.join(', '),
+  );
+  return withRemarks({ ...plan, steps }, unwritten.length > 0 ? [remark] : []);
+}
+
+const isOpen = ({ evidence }: NodeSnapshot): boolean => evidence?.config?.access.unnamed === 'open';
+
+/** The server to which a node has to log in: its master, or one that may become that. */
+function loginTarget(node: NodeSnapshot, { repair }: RepairPlan, topology: TopologySnapshot): NodeSnapshot {
+  const data = topology.nodes.filter(({ answer }) => answer.kind === 'data');
+  const wanted =
+    repair.kind === 'repoint' ? repair.master : (masterOf(node, topology) ?? onlyMaster(topology))?.id;
+  const master = data.find((other) => other.id === wanted && other !== node);
+  const link = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  if (master && (!isOpen(master) || (link?.role === 'replica' && link.link === 'down'))) return master;
+  return data.find((other) => other !== node && !isOpen(other)) ?? master ?? node;
+}
+
+function withLogin(
+  step: CommandStep,
+  node: NodeSnapshot,
+  master: NodeSnapshot,
+  { shape }: TopologySnapshot,
+  logins: LinkLogins,
+): CommandStep | NoRepair {
+  const set = commandsOf(step).find(hasPassword)?.slice(0, -2);
+  if (!set) return step;
+  const [, , masterName] = set;
+  const isSentinel = masterName !== undefined;
+  const [userOption, passwordOption] = isSentinel ? ['auth-user', 'auth-pass'] : ['masteruser', 'masterauth'];
+  const facts = logins(node, master, masterName);
+  const choice = chooseLogin(facts);
+  const isKept = choice !== undefined && choice.secret.password === facts.current.password;
+  const mayBeSaved = !choice || isKept || choice.mayBeSaved;
+  // A sentinel saves whatever it is told. At a failover, it makes data nodes save all settings, requirepass included.
+  const wouldLeak = !mayBeSaved && (isSentinel || (shape === 'sentinel' && choice?.user !== 'default'));
+  const needsLogin = !isOpen(master) && facts.users.some(({ hashes }) => hashes.length > 0);
+  if (wouldLeak || (!choice && (needsLogin || (!isOpen(master) && !step.withPassword))))
+    return noRepair(
+      text('No node’s configuration has a login that {0} could use for {1}', node.name, master.name),
+      text('Set {0} and {1} in the configuration of {2}.', userOption, passwordOption, node.name),
+    );
+  const user = choice?.user === 'default' ? undefined : choice?.user;
+  // A sentinel does not tell its login, and forgets it with its master.
+  const setsUser = user !== facts.current.user || (isSentinel && user !== undefined);
+  const login = [
+    ...(setsUser ? [[...set, userOption, user ?? '']] : []),
+    ...(isKept && setsUser && !isSentinel ? [] : [[...set, passwordOption, choice ? PASSWORD : '']]),
+  ];
+  const others = step.commands.filter(
+    (command) =>
+      !hasPassword(command) && command.at(-2) !== userOption && (mayBeSaved || command !== REWRITE),
+  );
+  return {
+    ...step,
+    commands: [...others, ...login],
+    withPassword: [],
+    ...(choice && { password: () => choice.secret.password }),
+  };
+}
+
+function withSaving(plan: RepairPlan, starts: ReadonlyMap<string, NodeStart>): RepairPlan {
+  const unsaved: Unsaved[] = [];
+  const steps = plan.steps.map((step): RepairStep => {
+    const start = starts.get(step.node.id);
+    if (!start || !configures(step)) return step;
+    const commands = step.commands.filter((command) => command !== REWRITE);
+    const rewrites = commands.length < step.commands.length;
+    if (!rewrites && commands[0]?.[0] !== 'SENTINEL') return step;
+    const obstacle = saveObstacle(start, changesOf(commands, step.password?.()));
+    if (obstacle) unsaved.push({ node: step.node.name, obstacle });
+    const writes = rewrites && start.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
+    return { ...step, commands, obstacle, ...(writes && { savesTo: start.path }) };
+  });
+  return withRemarks({ ...plan, steps }, unsavedRemarks(unsaved));
+}
+
+const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
+  ...plan,
+  givesUp: [...plan.givesUp, ...remarks],
+  remarks: [...(plan.remarks ?? []), ...remarks],
+});

@@ -1,0 +1,52 @@
+import { demandUnlocked } from '../../domain/failover/unaccounted';
+import { Failure } from '../../domain/failure';
+import type { Repair, RepairKind } from '../../domain/repair/repair';
+import { type NoRepair, noRepair } from '../../domain/repair/repair-plan';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { isAt, observedRole } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { demandAllSentinels } from '../failover/find-sentinels';
+
+/** Repairs that decide who is master. */
+const ROLES: readonly RepairKind[] = ['repoint', 'takeOver', 'monitorMaster'];
+
+/** Repairs that decide who belongs to a cluster, or owns a slot. */
+const MEMBERSHIP: readonly RepairKind[] = [
+  'createCluster',
+  'forgetNodes',
+  'separateTwins',
+  'coverSlots',
+  'closeSlots',
+  'agreeOnSlots',
+];
+
+const isListedAsReplica = (node: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  nodes.some(
+    ({ answer }) =>
+      answer.kind === 'data' &&
+      answer.replication.role === 'master' &&
+      answer.replication.replicas.some(({ ip, port }) => isAt(node, ip, port)),
+  );
+
+/** Refuses a repair if somebody who has a say in it cannot be asked. @throws NoRoute, NoReply */
+export async function refusalForUnasked(
+  monitor: EngineMonitor,
+  topology: TopologySnapshot,
+  repair: Repair,
+): Promise<NoRepair | undefined> {
+  if (![...ROLES, ...MEMBERSHIP].includes(repair.kind)) return undefined;
+  const mayBeMaster = (node: NodeSnapshot): boolean =>
+    node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
+  // Sentinels accept one more replica of the only master.
+  const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+  const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
+  try {
+    demandUnlocked(topology.nodes.filter(mayBeMaster));
+    if (ROLES.includes(repair.kind) && !keepsMaster) await demandAllSentinels(monitor, topology);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return noRepair(error.why ? text('{0}: {1}', error.what, error.why) : error.what, error.next);
+  }
+}

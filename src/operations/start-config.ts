@@ -1,0 +1,111 @@
+import { posix } from 'node:path';
+import { inspectContainer } from '../docker/containers';
+import type { Engine } from '../docker/engine';
+import { readPlainFile } from '../docker/files';
+import { editFile } from '../docker/start-server';
+import { type SettingChange, withSetting } from '../domain/config/edit';
+import { type SaveObstacle, type StartConfig, saveObstacle } from '../domain/config/saving';
+import { isBelow } from '../domain/evidence';
+import { Failure } from '../domain/failure';
+import { parseInfo } from '../domain/parse/info';
+import type { ContainerNode, TopologySnapshot } from '../domain/snapshot';
+import { hasContainer, observedRole } from '../domain/topology';
+import { programsBefore } from '../monitor/discovery/command-line';
+import { readStartup } from '../monitor/discovery/startup';
+import type { EngineMonitor } from '../monitor/engine-monitor';
+import { settleAll } from './wait';
+
+export interface NodeStart extends StartConfig {
+  readonly containerId: string;
+}
+
+/** How each node is configured when it starts, by node id. @throws Failure, and connection errors */
+export async function readStartConfigs(
+  monitor: EngineMonitor,
+  { nodes }: TopologySnapshot,
+): Promise<Map<string, NodeStart>> {
+  const reachable = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
+  const all = await settleAll(reachable.map((node) => readOne(monitor, node)));
+  return new Map(
+    all.map(({ id, place, start }) => [
+      id,
+      { ...start, isShared: all.some((other) => other.id !== id && other.place === place) },
+    ]),
+  );
+}
+
+async function readOne(
+  monitor: EngineMonitor,
+  node: ContainerNode,
+): Promise<{ id: string; place: string; start: Omit<NodeStart, 'isShared'> }> {
+  const engine = await monitor.connect();
+  const containerId = node.container.id;
+  const { Path, Args, Mounts, Config, HostConfig } = await inspectContainer(engine, containerId);
+  const { configFile, source } = await readStartup(engine, containerId);
+  const path = (observedRole(node) ? await fileInUse(monitor, node.id) : configFile) ?? '';
+  const file = path ? await readPlainFile(engine, containerId, path) : undefined;
+  const [mount] = Mounts.filter(({ Destination }) => isBelow(path, Destination)).sort(
+    (a, b) => b.Destination.length - a.Destination.length,
+  );
+  const isReplaceable = mount ? mount.RW && mount.Destination !== path : !HostConfig.ReadonlyRootfs;
+  const programs = programsBefore([Path, ...Args]);
+  return {
+    id: node.id,
+    place: mount ? (mount.Name ?? mount.Source) + path.slice(mount.Destination.length) : containerId + path,
+    start: {
+      containerId,
+      path: path || undefined,
+      content: file?.content.toString('utf8') ?? '',
+      options: source.options,
+      isWritable: isReplaceable && ((file?.mode ?? 0) & 0o222) !== 0,
+      isScripted: !programs || (await mayWrite(engine, containerId, programs, Config.WorkingDir, path)),
+    },
+  };
+}
+
+async function fileInUse(monitor: EngineMonitor, nodeId: string): Promise<string | undefined> {
+  const info = await (await monitor.connectionTo(nodeId)).run(['INFO', 'server']);
+  const path = parseInfo(String(info)).get('config_file');
+  return path && posix.normalize(path);
+}
+
+/** Whether one of these scripts mentions a file, or cannot be read. */
+async function mayWrite(
+  engine: Engine,
+  containerId: string,
+  scripts: readonly string[],
+  workingFolder: string,
+  path: string,
+): Promise<boolean> {
+  for (const name of path ? scripts : []) {
+    const folder = name.includes('/') ? workingFolder || '/' : '/usr/local/bin';
+    const script = await readPlainFile(engine, containerId, posix.resolve(folder, name));
+    const code = script?.content.toString('utf8').replace(/^\s*#.*$/gm, '');
+    if (code?.includes(posix.basename(path)) ?? true) return true;
+  }
+  return false;
+}
+
+/**
+ * Changes single lines of a user's configuration file. CONFIG REWRITE would also add the secrets of the server's
+ * command, and the modules of its image, with which it does not start again.
+ * @returns why a restart may undo the changes; undefined if it keeps them
+ */
+export async function saveSettings(
+  monitor: EngineMonitor,
+  start: NodeStart,
+  changes: readonly SettingChange[],
+): Promise<SaveObstacle | undefined> {
+  const obstacle = saveObstacle(start, changes);
+  const { containerId, path, isWritable, isShared } = start;
+  if (path === undefined || !isWritable || isShared || obstacle === 'overridden') return obstacle;
+  try {
+    const edit = (conf: string): string => changes.reduce(withSetting, conf);
+    await editFile(await monitor.connect(), containerId, path, edit, undefined);
+    return obstacle;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    monitor.log.warn(error.message);
+    return 'readOnly';
+  }
+}

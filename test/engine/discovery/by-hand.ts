@@ -7,7 +7,6 @@ import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
-import { containerOf } from '../../../src/domain/topology';
 import { isIgnored } from '../../../src/monitor/discovery/discovery';
 import type { SecretStore } from '../../../src/monitor/discovery/saved-logins';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
@@ -144,14 +143,14 @@ export class ByHand {
         await this.until('everything is examined', async () => !monitor.discovery.busy);
         await monitor.refresh();
       }
-      const shown = this.topologies(monitor).flatMap(({ nodes }) => nodes.map((n) => containerOf(n).name));
+      const shown = this.topologies(monitor).flatMap(({ nodes }) => nodes.map((n) => n.container?.name));
       return servers.filter((name) => !shown.includes(name)).join() || true;
     });
   }
 
   /** The topologies that include a container created here. */
   topologies(monitor = this.monitor): TopologySnapshot[] {
-    const isMine = (n: NodeSnapshot) => containerOf(n).name.startsWith(this.prefix);
+    const isMine = (n: NodeSnapshot) => n.container?.name.startsWith(this.prefix);
     return monitor.store.topologies.filter((t) => t.nodes.some(isMine));
   }
 

@@ -23,15 +23,26 @@ import {
 } from '../options';
 import { SIGNS, say } from '../output';
 import { unchanged } from '../plans';
-import { performOn } from '../topologies';
+import { performOn, withUrl } from '../topologies';
+import { verifyByAddress } from '../verify-by-address';
 
 export function addCommands(program: Command): void {
-  readingCommand(program, 'verify shop', 'check that a topology works; the exit code is 1 if a check fails')
+  withUrl(
+    readingCommand(
+      program,
+      'verify shop',
+      'check that a topology works; the exit code is 1 if a check fails',
+    ),
+  )
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
     .action((name: string | undefined, { write }: { write?: boolean }, command: Command) =>
       performOn(command, name, (invocation, topology) =>
-        verify(invocation, topology, write ?? topology.origin === 'created'),
+        (topology.origin === 'address' ? verifyByAddress : verify)(
+          invocation,
+          topology,
+          write ?? topology.origin === 'created',
+        ),
       ),
     );
 

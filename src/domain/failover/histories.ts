@@ -21,6 +21,19 @@ export function hasAllWritesOf(node: NodeSnapshot, other: NodeSnapshot): boolean
   return its.replicationId === own.former?.id && its.offset < own.former.until;
 }
 
+/** Whether a replica still heard from their common master when the other had restarted, never to connect again. */
+export function wasLinkedLater({ answer: own }: NodeSnapshot, { answer: its }: NodeSnapshot): boolean {
+  if (own.kind !== 'data' || its.kind !== 'data') return false;
+  const [a, b] = [own.replication, its.replication];
+  if (a.role !== 'replica' || b.role !== 'replica' || b.linkDownSeconds !== NEVER_LINKED) return false;
+  const silence = a.linkDownSeconds ?? a.lastIoSeconds ?? NEVER_LINKED;
+  const haveOneMaster = a.masterHost === b.masterHost && a.masterPort === b.masterPort;
+  return haveOneMaster && silence !== NEVER_LINKED && silence < its.server.uptimeSeconds;
+}
+
+/** The `master_link_down_since_seconds` of a replica that has not been connected since it started. */
+const NEVER_LINKED = -1;
+
 /** Whether one of two nodes has all writes of the other, so that it is known which is ahead. */
 export const areComparable = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
   hasAllWritesOf(a, b) || hasAllWritesOf(b, a);

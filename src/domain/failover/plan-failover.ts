@@ -1,9 +1,10 @@
 import { isStopped } from '../capabilities';
 import { vitalMachines } from '../create/placement';
 import { formatBytes } from '../format';
+import { fullSyncOf } from '../full-sync';
 import { monitoredName, sentinelViews } from '../node-health';
 import { majorityOf } from '../scaling/sizes';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import {
   keysOf,
@@ -33,7 +34,7 @@ import {
   switchSteps,
   WRITERS_WAIT_MS,
 } from './failover-plan';
-import { areComparable, backupNotice, hasAllWritesOf, shareHistory } from './histories';
+import { areComparable, backupNotice, hasAllWritesOf, shareHistory, wasLinkedLater } from './histories';
 import { newMasterRef } from './master-address';
 import { isLocked } from './unaccounted';
 
@@ -81,7 +82,8 @@ function unfitness(node: NodeSnapshot, shard: Shard, snapshot: TopologySnapshot)
   if (replication.role !== 'replica' || !shard.master) return undefined;
   if (masterOf(node, snapshot)?.id !== shard.master.id)
     return text('{0} does not replicate {1} directly', node.name, shard.master.name);
-  if (replication.syncInProgress) return text('{0} is still synchronizing', node.name);
+  if (replication.syncInProgress && fullSyncOf(node, snapshot) !== 'unlisted')
+    return text('{0} is still synchronizing', node.name);
   if (replication.link === 'down') return text('the link of {0} to its master is down', node.name);
   return undefined;
 }
@@ -208,8 +210,15 @@ function holdMethod(snapshot: TopologySnapshot, master: NodeSnapshot): HoldMetho
 /** The name of a sentinel that is running a failover; undefined if there is none. */
 export function failingOver(snapshot: TopologySnapshot): string | undefined {
   return sentinelViews(snapshot).find(
-    ({ view }) => view.failoverState || view.flags.includes('failover_in_progress'),
+    ({ view }) =>
+      (view.failoverState || view.flags.includes('failover_in_progress')) && !isFutile(view, snapshot),
   )?.node;
+}
+
+/** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
+function isFutile({ replicas, masterIp, masterPort }: SentinelView, snapshot: TopologySnapshot): boolean {
+  const monitored = nodeAt(snapshot, masterIp, masterPort);
+  return replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
 }
 
 /** What prevents the sentinels from agreeing on a new master. */
@@ -295,7 +304,8 @@ export function promotions(
 ): Promotion[] {
   const alive = shard.replicas.filter((n) => n.answer.kind === 'data' && !awaitsData(n));
   const aheadOf = (node: NodeSnapshot) => alive.filter((other) => !hasAllWritesOf(node, other));
-  const isOutdated = (node: NodeSnapshot) => aheadOf(node).some((other) => hasAllWritesOf(other, node));
+  const isOutdated = (node: NodeSnapshot) =>
+    aheadOf(node).some((other) => hasAllWritesOf(other, node) || wasLinkedLater(other, node));
   const isOneHistory = alive.every((a) => alive.every((b) => shareHistory(a, b) && areComparable(a, b)));
   // Across histories, only the node with the most keys can turn out to have those of all others.
   const byData = (a: NodeSnapshot, b: NodeSnapshot) =>
@@ -317,7 +327,7 @@ function promotion(
   const related = alive.filter((other) => shareHistory(node, other) && areComparable(node, other));
   const behindBytes = Math.max(0, ...related.map((other) => offsetOf(other) - offsetOf(node)));
   const overwritten = alive.filter((other) => !hasAllWritesOf(node, other));
-  const unrelated = overwritten.filter((other) => !related.includes(other));
+  const unrelated = overwritten.filter((other) => !related.includes(other) && !wasLinkedLater(node, other));
   const save = saveRoleCommand(snapshot);
   const method = promoteMethodFor(snapshot);
   const family = [...shard.replicas, ...(shard.master ? [shard.master] : [])].filter((n) => n.id !== node.id);

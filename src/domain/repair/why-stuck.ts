@@ -7,12 +7,19 @@ import { repairText } from './repair';
 
 const MOST_LINES = 3;
 
+export interface Obstacle {
+  /** Undefined if no finding explains it. */
+  readonly what?: Text;
+  readonly evidence: readonly string[];
+  readonly next: Text;
+}
+
 /** Why a step on a node has not had its effect, according to a new diagnosis. */
 export function whyStuck(
   nodeId: string,
   { nodes }: TopologySnapshot,
   findings: readonly Finding[],
-): { readonly evidence: readonly string[]; readonly next: Text } {
+): Obstacle {
   const problems = problemsIn(findings);
   const nearest = problems.find((finding) => finding.nodes.includes(nodeId)) ?? problems[0];
   const cause = findings.find(({ id }) => id === nearest?.causedBy) ?? nearest;
@@ -28,6 +35,7 @@ export function whyStuck(
   }
   const { what, evidence, remedy } = cause;
   return {
+    what,
     evidence: evidence.slice(0, MOST_LINES).map(({ node, words }) => `${node}: ${words}`),
     next: text('{0}. {1}', what, remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes)),
   };

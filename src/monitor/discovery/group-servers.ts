@@ -11,6 +11,7 @@ import {
   isNamedReplica,
   only,
   projectMaster,
+  siblingsMaster,
 } from './intent';
 import {
   listensOn,
@@ -153,7 +154,10 @@ class Grouping {
   }
 
   /** The master in a server's command or file. That of a stopped server may be long outdated, so it must match exactly. */
-  #configuredMaster(at: Pick<PeerReference, 'ip' | 'port'>, from: ServerRecord): ServerRecord | undefined {
+  #configuredMaster(
+    at: Pick<PeerReference, 'ip' | 'port' | 'name'>,
+    from: ServerRecord,
+  ): ServerRecord | undefined {
     const reference: PeerReference = { kind: 'master', id: '', ...at };
     return this.#find(reference, from) ?? (hasCrashed(from) ? this.#intended(reference, from) : undefined);
   }
@@ -194,7 +198,7 @@ class Grouping {
   /** For a sentinel that is not running, the masters in its file that are present. */
   #wouldWatch(sentinel: ServerRecord) {
     return (sentinel.wouldMonitor ?? []).flatMap(({ name, ip, port }) => {
-      const master = this.#configuredMaster({ ip, port }, sentinel);
+      const master = this.#configuredMaster({ ip, port, name }, sentinel);
       return master ? [{ sentinel, name, key: keyOf(master), others: [] }] : [];
     });
   }
@@ -227,8 +231,11 @@ class Grouping {
     const candidates = this.servers.filter((s) => !known.includes(s));
     const intended = intendedMaster(reference, from, candidates, known.length === 0);
     if (intended?.ownsAddress) this.#note(intended.master, reference);
-    if (intended) this.#spokenOf.add(intended.master);
-    return intended?.master;
+    const master =
+      intended?.master ??
+      (reference.id === '' ? siblingsMaster(from, candidates, reference.name) : undefined);
+    if (master) this.#spokenOf.add(master);
+    return master;
   }
 
   #note(server: ServerRecord, reference: PeerReference): void {

@@ -69,6 +69,32 @@ export function projectMaster(
 }
 
 /**
+ * The master of its Compose project for a sentinel or replica that has never reached the one it names, if others of
+ * its kind there have: sentinels with the same master name, or replicas with a similar name.
+ */
+export function siblingsMaster(
+  from: ServerRecord,
+  servers: readonly ServerRecord[],
+  masterName?: string,
+): ServerRecord | undefined {
+  const project = neighborsOf(from, servers).filter((s) => inOneProject(s.row, from.row));
+  const isFresh = from.told?.kind === 'data' ? from.told.server.keys === 0 : hasCrashed(from);
+  const leads = ({ told: master }: ServerRecord, sibling: ServerRecord): boolean => {
+    const { told } = sibling;
+    if (master?.kind !== 'data' || !told) return false;
+    if (told.kind === 'sentinel')
+      return told.views.some(
+        (view) => view.masterName === masterName && view.masterRunId === master.server.runId,
+      );
+    const follows = told.replication.role === 'replica' && shareHistory({ answer: told }, { answer: master });
+    return follows && from.kind === 'data' && isFresh && familyOf(sibling) === familyOf(from);
+  };
+  return only(
+    project.filter((s) => s.kind === 'data' && isMaster(s) && project.some((sibling) => leads(s, sibling))),
+  );
+}
+
+/**
  * The nodes with which a cluster node that has not joined a cluster was meant to form one: the only cluster among its
  * neighbors, or else the other nodes like itself.
  * @param clusterOf identifies the cluster that a node is part of

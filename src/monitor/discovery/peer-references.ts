@@ -18,6 +18,8 @@ export interface PeerReference {
   readonly gone?: boolean;
   /** For a master: the mentioning node is connected to it, so the address is right, even if it leads outside the engine. */
   readonly connected?: boolean;
+  /** For a sentinel's master: the name under which it is monitored. */
+  readonly name?: string;
 }
 
 /** What a sentinel reports about one of its masters. */
@@ -59,6 +61,7 @@ export function sentinelMentions(answer: LiveAnswer): SentinelMentions[] {
     data: [
       {
         kind: 'master',
+        name: view.masterName,
         id: view.masterRunId ?? '',
         ip: view.masterIp,
         port: view.masterPort,

@@ -16,6 +16,8 @@ import { keyCounts, sum } from './keyspace';
 export interface SavingMaster {
   readonly name: string;
   readonly connection: NodeConnection;
+  /** Set for a replica that is saved by itself. It has no writes to pause. */
+  readonly isReplica?: boolean;
 }
 
 /** A snapshot that has started, and the number of keys in it. */
@@ -65,7 +67,9 @@ export async function saveConsistently(
 
 /** Pauses writes on all masters while `act` runs, and always resumes them. */
 async function holdAll<T>(masters: readonly SavingMaster[], log: Log, act: () => Promise<T>): Promise<T> {
-  const asked = await Promise.allSettled(masters.map((master) => pauseWrites(master, 'pause', log)));
+  const asked = await Promise.allSettled(
+    masters.filter(({ isReplica }) => !isReplica).map((master) => pauseWrites(master, 'pause', log)),
+  );
   const holds = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   try {
     for (const one of asked) if (one.status === 'rejected') throw one.reason;

@@ -21,7 +21,7 @@ import { formatBytes } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { containerOf } from '../../domain/topology';
+import { containerOf, observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { explained, ownConnection } from '../node-handle';
 import { withVolume } from './backup-volume';
@@ -123,7 +123,11 @@ async function copyDumpFiles(
   operation: OperationContext,
 ): Promise<BackupShard[]> {
   const savers = masters.map(
-    (node): SavingMaster => ({ name: node.name, connection: ownConnection(monitor, node) }),
+    (node): SavingMaster => ({
+      name: node.name,
+      connection: ownConnection(monitor, node),
+      isReplica: observedRole(node) === 'replica',
+    }),
   );
   let files: DumpFile[] = [];
   // The user may need the files of discovered servers. Those that we created only have them from synchronizing replicas.

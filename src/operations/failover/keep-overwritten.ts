@@ -42,7 +42,8 @@ export async function keepOverwritten(
     text('Nothing shows which data is newer, so nothing was changed. If you go on, a backup is made first.'),
   );
   const remarks: Text[] = [];
-  for (const node of differing) remarks.push(await backUp(monitor, topology, node, operation));
+  for (const node of differing)
+    remarks.push(await backUp(monitor, topology, node, losses.length > 0, operation));
   return remarks;
 }
 
@@ -61,10 +62,12 @@ const lossOf = (node: string, by: string, comparison: Comparison): Text =>
         formatCount(comparison.ownKeys),
       );
 
+/** @param isPromised whether the user has accepted the loss because there would be a backup */
 async function backUp(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
   node: NodeSnapshot,
+  isPromised: boolean,
   operation: OperationContext,
 ): Promise<Text> {
   const { saved } = await listBackups(await monitor.connect(), operation.signal);
@@ -75,6 +78,10 @@ async function backUp(
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
+    if (isPromised)
+      throw new Failure(loss, {
+        next: text('Nothing was changed. To go on without {0}, stop it.', node.name),
+      });
     refuseLoss(operation, [loss], text('Nothing was changed.'));
     return loss;
   }

@@ -34,6 +34,7 @@ export async function checkRepair(
   );
   let firstMasters: string | undefined;
   let failoverAt: number | undefined;
+  let reported: string | undefined;
   for (;;) {
     await monitor.askAll(before.id);
     // The new answers decide which nodes still belong together.
@@ -45,6 +46,9 @@ export async function checkRepair(
     firstMasters ??= mastersOf(now.topology);
     if (mastersOf(now.topology) !== firstMasters) failoverAt ??= monitor.now();
     if (isDone || monitor.now() - (failoverAt ?? start) >= settlingTime(result, unrelated)) return result;
+    const obstacle = result.remaining[0]?.what ?? result.unchecked[0];
+    if (obstacle && obstacle.key !== reported) step(text('Still waiting: {0}', obstacle));
+    reported = obstacle?.key;
     await rest(INTERVAL_MS, signal);
   }
 }

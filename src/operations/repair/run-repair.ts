@@ -1,10 +1,8 @@
 import type { Engine } from '../../docker/engine';
 import { allowsFixedAddress } from '../../docker/helper-container';
-import { exitReport } from '../../docker/logs';
 import { connectNetwork } from '../../docker/networks';
 import { startableNodes } from '../../domain/capabilities';
 import { unsavedRemarks } from '../../domain/config/saving';
-import type { NodeRef } from '../../domain/failover/failover-plan';
 import { promotions, shardFor } from '../../domain/failover/plan-failover';
 import { Cancelled, existing, Failure, throwIfCancelled } from '../../domain/failure';
 import { LossRefused } from '../../domain/loss';
@@ -12,7 +10,6 @@ import type { OperationContext } from '../../domain/operation-context';
 import { planRepair } from '../../domain/repair/plan-repair';
 import type { Repair } from '../../domain/repair/repair';
 import {
-  type Condition,
   type JoinStep,
   type Planned,
   type PromoteStep,
@@ -22,7 +19,6 @@ import {
   shownStep,
 } from '../../domain/repair/repair-plan';
 import { type KeyCounts, slotsToCount } from '../../domain/repair/settle-slots';
-import { whyStuck } from '../../domain/repair/why-stuck';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { containerOf, findNodeByName, observedRole } from '../../domain/topology';
@@ -38,7 +34,8 @@ import { countKeys, MigrationNodes } from '../migration/migration-node';
 import { explained } from '../node-handle';
 import { renewCertificate } from '../tls/renew-certificate';
 import { confirmStarted } from '../verify/node-states';
-import { NotYet, rest, waitUntil } from '../wait';
+import { rest } from '../wait';
+import { seen, waitForCondition } from './await-effect';
 import { fitToSetup } from './fit-plan';
 import { recreateNode } from './recreate-node';
 import { renewSentinelId } from './renew-sentinel-id';
@@ -98,51 +95,8 @@ async function one(
   if (hindrance) throw new Failure(hindrance);
   await operation.proveLock?.();
   await doStep(context, topology, step, operation, remarks);
-  if (step.until) await waitForCondition(context, topologyId, step.node, step.until, operation.signal);
+  if (step.until) await waitForCondition(context, topologyId, step.node, step.until, operation);
   if (step.restMs) await rest(step.restMs, operation.signal);
-}
-
-async function seen({ monitor, diagnostics }: RepairContext, topologyId: string): Promise<TopologySnapshot> {
-  await monitor.askAll(topologyId);
-  return existing(diagnostics.examined(topologyId));
-}
-
-const LOOK_MS = 500;
-
-/** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
-async function waitForCondition(
-  context: RepairContext,
-  topologyId: string,
-  { id, name }: NodeRef,
-  { what, lacks, withinMs }: Condition,
-  signal: AbortSignal,
-): Promise<void> {
-  let isWaiting = false;
-  const test = async () => {
-    isWaiting = false;
-    const topology = await seen(context, topologyId);
-    const lacking = lacks(topology);
-    if (lacking === undefined) return true;
-    const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
-    const exit =
-      silent && (await exitReport(await context.monitor.connect(), containerOf(silent).id, signal));
-    if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
-    isWaiting = true;
-    return new NotYet(lacking);
-  };
-  await waitUntil(what, test, { signal, timeoutMs: withinMs, everyMs: LOOK_MS }).catch(
-    async (error: unknown) => {
-      if (!isWaiting || !(error instanceof Failure)) throw error;
-      const { topology, findings } = existing(await context.diagnostics.diagnose(topologyId, signal));
-      if (lacks(topology) === undefined) return;
-      const { evidence, next } = whyStuck(id, topology, findings);
-      throw new Failure(error.what, {
-        why: [error.why, ...evidence].join('; '),
-        next,
-        remedies: error.remedies,
-      });
-    },
-  );
 }
 
 /** Adds to a failure how many steps were completed. */

@@ -72,3 +72,17 @@ test('cluster nodes that have lost their nodes.conf are joined around the fulles
   expect(await project.cli('n1', 'ROLE')).toContain(await project.ip('n4'));
   expect(await project.cli('n4', 'CONFIG', 'GET', 'cluster-allow-reads-when-down')).toMatch(/no$/);
 });
+
+test('a replica that was connected to the end is preferred to a stale one with more keys', async () => {
+  const project = await Project.create();
+  await project.service('a', `${SERVER} --requirepass pw`);
+  await project.service('stale', `${SERVER} --replicaof a 6379 --replica-read-only no`);
+  await project.says('stale', 'MSET k 1 deleted 1', /OK/);
+  await project.service('b', `${SERVER} --replicaof a 6379 --masterauth pw`);
+  await project.says('a', '-a pw SET k 2', /OK/);
+  await project.says('b', 'GET k', /2/);
+  await project.says('stale', 'INFO server', /uptime_in_seconds:([3-9]|\d\d)/);
+  await project.docker('kill', project.name('a'));
+  await project.cli('b', 'CONFIG', 'SET', 'masterauth', '');
+  expect(await project.failOver('b')).toMatch(/-b is now master.*-stale is in the backup/);
+});

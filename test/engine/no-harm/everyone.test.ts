@@ -111,3 +111,25 @@ test('the master of another project at the address of a former replica stays a t
   expect(project.inShort(await project.look('a'))).toEqual(['a master', 'b replica', 's sentinel']);
   expect(project.inShort(await project.look('other'))).toEqual(['other master']);
 });
+
+test('services with a mistyped master stay with their siblings', async () => {
+  const project = await Project.create();
+  await project.service('master', SERVER);
+  await project.service('replica-1', `${SERVER} --replicaof master 6379`);
+  await project.service('replica-2', `${SERVER} --replicaof master.invalid 6379 --no-such-option 1`);
+  for (const [name, host] of Object.entries({ s1: await project.ip('master'), s2: 'master.invalid' }))
+    await project.service(
+      name,
+      'redis-sentinel /conf/server.conf',
+      await project.config(`sentinel monitor main ${host} 6379 2`),
+    );
+  await project.says('s1', '-p 26379 INFO', /slaves=1/);
+  await project.docker('wait', project.name('s2'), project.name('replica-2'));
+  expect(project.inShort(await project.look('master'))).toEqual([
+    'master master',
+    'replica-1 replica',
+    'replica-2 exited',
+    's1 sentinel',
+    's2 exited',
+  ]);
+});

@@ -1,0 +1,63 @@
+import { exitReport } from '../../docker/logs';
+import type { NodeRef } from '../../domain/failover/failover-plan';
+import { existing, Failure } from '../../domain/failure';
+import { evaluateNow } from '../../domain/findings/evaluate-rules';
+import type { OperationContext } from '../../domain/operation-context';
+import type { Condition } from '../../domain/repair/repair-plan';
+import { type Obstacle, whyStuck } from '../../domain/repair/why-stuck';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { containerOf, observedRole } from '../../domain/topology';
+import { rest } from '../wait';
+import type { RepairContext } from './repair-context';
+
+/** The topology as its nodes report it now. @throws Failure */
+export async function seen(
+  { monitor, diagnostics }: RepairContext,
+  topologyId: string,
+): Promise<TopologySnapshot> {
+  await monitor.askAll(topologyId);
+  return existing(diagnostics.examined(topologyId));
+}
+
+const LOOK_MS = 500;
+
+/** After this time, the progress says what is in the way: the caller's own time limit may be shorter than ours. ms */
+const EXPLAIN_MS = 10_000;
+
+/** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
+export async function waitForCondition(
+  context: RepairContext,
+  topologyId: string,
+  { id, name }: NodeRef,
+  { what, lacks, withinMs }: Condition,
+  { signal, step }: OperationContext,
+): Promise<void> {
+  const { monitor, diagnostics } = context;
+  const explain = async (): Promise<Obstacle> => {
+    await diagnostics.examine(topologyId);
+    const topology = existing(diagnostics.examined(topologyId));
+    return whyStuck(id, topology, evaluateNow(topology, monitor.now()));
+  };
+  const end = Date.now() + withinMs;
+  for (let explainAt = Date.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
+    const topology = await seen(context, topologyId);
+    const lacking = lacks(topology);
+    if (lacking === undefined) return;
+    const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
+    const exit = silent && (await exitReport(await monitor.connect(), containerOf(silent).id, signal));
+    if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
+    if (Date.now() >= end) {
+      const { evidence, next } = await explain();
+      throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(withinMs / 1000)), {
+        why: [lacking, ...evidence].join('; '),
+        next,
+        remedies: ['retry', 'showLog'],
+      });
+    }
+    if (Date.now() >= explainAt) {
+      step(text('Still waiting: {0}', (await explain()).what ?? lacking));
+      explainAt = Date.now() + EXPLAIN_MS;
+    }
+  }
+}

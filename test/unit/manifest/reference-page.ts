@@ -47,7 +47,7 @@ export function referencePage(manifest: Manifest, texts: Texts): string {
   const blocks = [
     '# Commands and settings',
     '<!-- Generated from package.json: `npx vitest run --project unit manifest/reference -u` -->',
-    'The Command Palette lists the commands that can be run at the moment, under **Redis Topologies**. The tree and the dashboard offer those that fit the selected topology or node.',
+    'The Command Palette lists the commands that can be run at the moment, under **Redis Topologies**; related ones share an entry. The tree and the dashboard offer those that fit the selected topology or node.',
     '## Commands',
     ...SECTIONS.flatMap((section) => commandBlocks(section, manifest, texts)),
     '## Settings',

@@ -21,34 +21,22 @@ export interface Draft {
   readonly machines?: readonly string[];
 }
 
-const NAMES: Readonly<Record<Shape, string>> = {
-  replication: 'redis',
-  sentinel: 'sentinel',
-  cluster: 'cluster',
-};
-
-/** The name proposed for a new topology of this shape. */
-function suggestedName(shape: Shape, taken: readonly string[]): string {
-  return freeName(NAMES[shape], taken);
-}
-
-/** The draft that the wizard starts with. */
+/** The draft that the wizard starts with. Nodes are named after it, so its name must not read like a role. */
 export function firstDraft(taken: readonly string[]): Draft {
   return {
-    spec: defaultSpec('replication', suggestedName('replication', taken), ''),
+    spec: defaultSpec('replication', freeName('demo', taken), ''),
     password: undefined,
   };
 }
 
 /**
  * Changes the draft's shape. Settings that apply to every shape are kept: image, authentication, TLS, persistence,
- * memory limit, extra configuration lines and a name chosen by the user. Sizes and ports are the new shape's defaults.
+ * memory limit, extra configuration lines and the name. Sizes and ports are the new shape's defaults.
  */
-export function withShape(draft: Draft, shape: Shape, taken: readonly string[]): Draft {
+export function withShape(draft: Draft, shape: Shape): Draft {
   const { spec } = draft;
   if (spec.shape === shape) return draft;
-  const named = spec.name !== suggestedName(spec.shape, taken);
-  const fresh = defaultSpec(shape, named ? spec.name : suggestedName(shape, taken), spec.image);
+  const fresh = defaultSpec(shape, spec.name, spec.image);
   const { auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
   return {
     ...draft,

@@ -15,7 +15,7 @@ import { type Draft, withShape } from './draft';
 import { askInTurn, askNumber, type Choice, type Step } from './prompt';
 
 /** Asks for the shape: replication, sentinel or cluster. */
-export function shapeStep(taken: readonly string[], needsHostClients: boolean): Step<Draft> {
+export function shapeStep(needsHostClients: boolean): Step<Draft> {
   return async (ask, draft) => {
     const shape = await ask.pick({
       placeholder: t('Select the kind of topology'),
@@ -23,7 +23,7 @@ export function shapeStep(taken: readonly string[], needsHostClients: boolean): 
       isActive: (value) => value === draft.spec.shape,
     });
     if (shape === undefined) return undefined;
-    const { spec, ...rest } = withShape(draft, shape, taken);
+    const { spec, ...rest } = withShape(draft, shape);
     const isForHost = needsHostClients && spec.shape === 'sentinel';
     return { ...rest, spec: isForHost ? { clients: 'host', ...spec } : spec };
   };

@@ -57,7 +57,7 @@ export function wizardSteps(
 ): Step<Draft>[] {
   const unavailable = correction?.wrong === 'image' ? correction.draft.spec.image : undefined;
   return [
-    shapeStep(taken, context.needsHostClients),
+    shapeStep(context.needsHostClients),
     nameStep(context),
     sizeStep,
     imageStep(context, unavailable),

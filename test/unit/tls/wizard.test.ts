@@ -18,6 +18,6 @@ test('the options and the summary say whether servers speak TLS', () => {
 });
 
 test('another shape keeps it, and does not invent it', () => {
-  expect(withShape(wanted, 'cluster', []).spec.tls).toBe(true);
-  expect('tls' in withShape(plain, 'cluster', []).spec).toBe(false);
+  expect(withShape(wanted, 'cluster').spec.tls).toBe(true);
+  expect('tls' in withShape(plain, 'cluster').spec).toBe(false);
 });

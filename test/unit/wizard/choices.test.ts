@@ -191,11 +191,11 @@ describe('names', () => {
     expect(taken).not.toContain('shop-sentinel');
   });
 
-  test('another shape brings its own name and sizes, but keeps what the user chose', () => {
-    const taken = ['redis'];
+  test('another shape brings its own sizes, but keeps what the user chose', () => {
+    const taken = ['demo'];
     const first = firstDraft(taken);
-    expect(first.spec.name).toBe('redis-2');
-    expect(withShape(first, 'cluster', taken).spec.name).toBe('cluster');
+    expect(first.spec.name).toBe('demo-2');
+    expect(withShape(first, 'cluster').spec.name).toBe('demo-2');
     const own = {
       spec: {
         ...first.spec,
@@ -206,11 +206,11 @@ describe('names', () => {
       },
       password: 'x',
     };
-    const changed = withShape(own, 'sentinel', taken);
+    const changed = withShape(own, 'sentinel');
     expect(changed.spec).toMatchObject({ shape: 'sentinel', name: 'shop', image: 'redis:7.0', quorum: 2 });
     expect(changed.spec).toMatchObject({ auth: 'password', extraConfig: ['hz 20'], firstPort: 6379 });
     expect(changed.password).toBe('x');
-    expect(withShape(own, 'replication', taken)).toBe(own);
+    expect(withShape(own, 'replication')).toBe(own);
   });
 });
 

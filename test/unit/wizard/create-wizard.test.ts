@@ -55,16 +55,16 @@ test('Enter all the way makes replication 1+2 of the newest server', async () =>
     asked.enter();
   }
   const { spec, password } = await done;
-  expect(spec).toMatchObject({ shape: 'replication', name: 'redis', replicas: 2, image: 'redis:8' });
+  expect(spec).toMatchObject({ shape: 'replication', name: 'demo', replicas: 2, image: 'redis:8' });
   expect(spec).toMatchObject({ firstPort: 6379, auth: 'none', persistence: 'aof' });
   expect(password).toBeUndefined();
 });
 
 test('a taken name and taken ports are found, and free ones are filled in', async () => {
-  const done = run({ taken: ['cluster', 'orders'], ports: async (spec) => moved(spec) });
+  const done = run({ taken: ['demo', 'orders'], ports: async (spec) => moved(spec) });
   (await input(1)).choose('Cluster');
   const name = await input(2);
-  expect(name.value).toBe('cluster-2');
+  expect(name.value).toBe('demo-2');
   name.type('orders');
   name.enter();
   await vi.waitFor(() => expect(name.validationMessage?.message).toContain('orders-2 is free'));

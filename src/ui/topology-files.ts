@@ -16,9 +16,12 @@ import { FILE_GLOB } from '../domain/topology-file-name';
 import type { EngineSessions } from '../monitor/engine-sessions';
 import { topologyOfFile } from '../monitor/known-topologies';
 import { type CommandId, MANAGE_TRUST } from './commands/command-ids';
+import { reportFileProblems } from './file-problems';
 import { failureSentence, t } from './localize';
 
-/** Shows actions for a file's topology above the first line of the file. */
+const SHOW_PROBLEMS = 'workbench.action.problems.focus';
+
+/** Shows actions for a file's topology above the first line of the file, and its problems within. */
 export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   readonly #sessions: EngineSessions;
   readonly #changed = new EventEmitter<void>();
@@ -33,14 +36,18 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     this.#parts = Disposable.from(
       languages.registerCodeLensProvider({ pattern: FILE_GLOB }, this),
       workspace.onDidGrantWorkspaceTrust(() => this.#changed.fire()),
+      reportFileProblems(),
       { dispose: unsubscribe },
     );
   }
 
   async provideCodeLenses(document: TextDocument): Promise<CodeLens[]> {
     const at = new Range(0, 0, 0, 0);
-    const lens = (title: string, command: CommandId | typeof MANAGE_TRUST | '', ...args: unknown[]) =>
-      new CodeLens(at, { title, command, arguments: args });
+    const lens = (
+      title: string,
+      command: CommandId | typeof MANAGE_TRUST | typeof SHOW_PROBLEMS | '',
+      ...args: unknown[]
+    ) => new CodeLens(at, { title, command, arguments: args });
     // The file may come from a stranger and name a topology of the user's.
     if (!workspace.isTrusted) return [lens(t('Trust this workspace to use topology files'), MANAGE_TRUST)];
     // The lenses depend on whether the topology exists, so it is worth connecting to the engines. Failures are ignored
@@ -52,8 +59,11 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     try {
       name = readTopologyFile(document.getText(), document.fileName).name;
     } catch (error) {
-      if (error instanceof Failure) return [lens(failureSentence(error), '')];
-      throw error;
+      if (!(error instanceof Failure)) throw error;
+      const { problemsInFile } = await import('../domain/file-problems');
+      return problemsInFile(document.getText(), document.fileName).length > 0
+        ? [lens(t('This file has errors: Show Problems'), SHOW_PROBLEMS)]
+        : [lens(failureSentence(error), '')];
     }
     const uri = document.uri;
     const topology = topologyOfFile(this.#sessions, name, fileMark(uri))?.topology;

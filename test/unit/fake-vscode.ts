@@ -390,7 +390,10 @@ export const workspace = {
   createFileSystemWatcher: () => ({ onDidCreate: nothing, onDidDelete: nothing, dispose() {} }),
   isTrusted: true,
   onDidChangeConfiguration: nothing,
+  textDocuments: [],
   onDidOpenTextDocument: nothing,
+  onDidChangeTextDocument: nothing,
+  onDidCloseTextDocument: nothing,
   onDidGrantWorkspaceTrust: () => ({ dispose() {} }),
   getConfiguration: (section: string) => {
     const valuesOf = (key: string) => ({
@@ -427,7 +430,7 @@ export class CodeLens {
 /** Only some editors have it. */
 export const cursor: { mcp?: unknown } = {};
 
-export const languages = { registerCodeLensProvider: () => ({ dispose() {} }) };
+export const languages = { registerCodeLensProvider: nothing, createDiagnosticCollection: nothing };
 
 export const TaskScope = { Workspace: 2 };
 export class CustomExecution {

@@ -33,13 +33,15 @@ const FOR_EDITOR: Record<string, object> = {
 };
 
 function editorSchema() {
-  const properties = fields.map(([name, property]) => {
+  const properties = fields.map(([name, property]): [string, object] => {
     const [usual, other] = defaultsOf(name);
     return [
       name,
       { ...property, ...(usual && !other && { default: JSON.parse(usual) }), ...FOR_EDITOR[name] },
     ];
   });
+  // A field is suggested wherever it is defined, so those of some shapes are defined only for these.
+  const isCommon = (name: string): boolean => shapesWith(name).length === SHAPES.length;
   const image = `\${1:${NEWEST_REDIS}}`;
   return {
     $schema: generated.$schema,
@@ -49,14 +51,20 @@ function editorSchema() {
     allowTrailingCommas: true,
     type: 'object',
     required: generated.required,
-    properties: { $schema: { type: 'string' }, ...Object.fromEntries(properties) },
+    properties: {
+      $schema: { type: 'string' },
+      ...Object.fromEntries(properties.filter(([name]) => isCommon(name))),
+    },
     allOf: SHAPES.map((shape) => ({
       if: { properties: { shape: { const: shape } } },
       // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
       then: {
-        properties: Object.fromEntries(
-          ['$schema', ...Object.keys(SHAPE_SCHEMAS[shape].shape)].map((name) => [name, {}]),
-        ),
+        properties: Object.fromEntries([
+          ['$schema', {}],
+          ...properties
+            .filter(([name]) => shapesWith(name).includes(shape))
+            .map(([name, property]) => [name, isCommon(name) ? {} : property]),
+        ]),
         additionalProperties: false,
       },
     })),

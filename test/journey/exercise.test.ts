@@ -43,7 +43,7 @@ async function fix(me: Traveller, dashboard: Dashboard, finding: RegExp, plan: R
   await item.getByRole('button', { name: 'Repair…' }).click();
   const dialog = workbench.dialog(finding);
   await dialog.waitFor();
-  expect(await dialog.textContent()).toMatch(plan);
+  expect(await workbench.dialogDetails(finding)).toMatch(plan);
   await picture(`${slug}-2-plan`);
   await workbench.answerDialog(finding, 'Repair');
   await workbench.page

@@ -33,9 +33,10 @@ export class Handover {
     const question = `Fail over from ${this.#from.name} to ${this.#to.name}?`;
     const dialog = workbench.dialog(question);
     await dialog.waitFor();
-    for (const words of ['No acknowledged write is lost', ...says])
-      expect(await dialog.textContent()).toContain(words);
+    expect(await dialog.textContent()).toContain('No acknowledged write is lost');
     await this.#me.picture(picture);
+    const details = says.length > 0 ? await workbench.dialogDetails(question) : '';
+    for (const words of says) expect(details).toContain(words);
     await workbench.answerDialog(question, 'Fail Over');
   }
 

@@ -38,7 +38,7 @@ journey(
     const question = /Remove .*\?/;
     await workbench.dialog(question).waitFor();
     await picture('6-plan');
-    expect(await workbench.dialog(question).textContent()).toContain('CLUSTER FORGET');
+    expect(await workbench.dialogDetails(question)).toContain('CLUSTER FORGET');
     await workbench.answerDialog(question, 'Remove');
     await workbench.notification(`Removed from ${name}: `).waitFor();
     await seeRow(workbench, name, /cluster 3\+3, healthy/);

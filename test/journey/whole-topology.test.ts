@@ -45,7 +45,8 @@ journey('verify, stop all, start all and remove a topology', 'whole', async (me)
   const dialog = workbench.dialog(`Remove ${name}?`);
   await dialog.waitFor();
   await picture('3-remove');
-  const words = (await dialog.textContent()) ?? '';
+  expect(await dialog.textContent()).toContain('deleted, with the data');
+  const words = await workbench.dialogDetails(`Remove ${name}?`);
   for (const goes of ['Containers: 6', 'Volumes and their data: 6', `Network: ${name}`, 'cannot be undone'])
     expect(words).toContain(goes);
   await workbench.answerDialog(`Remove ${name}?`, 'Cancel');

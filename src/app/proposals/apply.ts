@@ -4,7 +4,7 @@ import {
   type Difference,
   describeDifference,
 } from '../../domain/apply/apply-plan';
-import { planLines, planRemarks } from '../../domain/apply/describe-plan';
+import { interruption, planLines, planRemarks } from '../../domain/apply/describe-plan';
 import { portDifferences } from '../../domain/apply/differences';
 import { effectiveDifferences } from '../../domain/apply/overridden';
 import type { ApplyRequest } from '../../domain/apply/wanted-spec';
@@ -19,6 +19,7 @@ import type { Proposal } from './proposal';
 
 export interface ApplyProposal extends Proposal<Applied> {
   readonly differences: readonly Difference[];
+  readonly brief: readonly Text[];
   readonly wanted: Spec;
   /** False if there is nothing to confirm. */
   readonly changes: boolean;
@@ -41,15 +42,16 @@ export async function proposeApply(
     unapplied.length > 0
       ? text('{0} cannot be changed as requested', topology.name)
       : text('{0} is already as requested', topology.name);
+  const first = [...plan.losses, ...effective.map(describeDifference), ...unapplied];
+  const notes = checked?.notes ?? [];
+  const wayBack =
+    checked?.wayBack === false
+      ? [text('To return, restore the backup from before the change into a new topology.')]
+      : [];
   return {
     title: changes ? text('Change {0}?', topology.name) : asItIs,
-    remarks: [
-      ...plan.losses,
-      ...effective.map(describeDifference),
-      ...unapplied,
-      ...(checked?.notes ?? []),
-      ...planRemarks(plan),
-    ],
+    remarks: [...first, ...(checked?.tried ?? []), ...notes, ...wayBack, ...planRemarks(plan)],
+    brief: [...first, ...interruption(plan), ...notes, ...planRemarks(plan)],
     lines: planLines(plan),
     differences: [...effective, ...portDifferences(plan.topology, request)],
     wanted: plan.goal.wanted,

@@ -27,7 +27,7 @@ export async function proposeDrill(
   const plan = await planPossibleDrill(app.monitor, topology, victim, faultNamed(fault), checkedHold(holdMs));
   return {
     title: text('Start a failure drill on {0}? Everyone who uses it will be affected.', topology.name),
-    remarks: [...bystanderWarnings(app.monitor, victim), plan.rescue.expect],
+    remarks: [...bystanderWarnings(app.monitor, victim), ...plan.remarks, plan.rescue.expect],
     lines: plan.steps,
     run: (operation, report = operation.step) => runDrill(app, topology, plan, { ...operation, report }),
   };

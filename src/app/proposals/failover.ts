@@ -7,7 +7,7 @@ import { checkFailover } from '../../operations/failover/check-readiness';
 import type { Application } from '../application';
 import { failOver, promoteReplica } from '../failover';
 import { selectNode } from '../select-node';
-import type { Proposal } from './proposal';
+import { type Proposal, without } from './proposal';
 
 export interface FailoverProposal extends Proposal<FailoverOutcome> {
   /** The replica to promote, if the master is lost and cannot hand over. */
@@ -31,6 +31,10 @@ export function proposeFailover(
     return {
       title: text('Fail over from {0} to {1}?', plan.master.name, plan.to.name),
       remarks: plan.cost,
+      brief: without(
+        plan.cost,
+        text('Connections to the old master are closed, so that clients reconnect to the new one'),
+      ),
       lines: stepLines(plan.steps),
       check: (operation) => checkFailover(app.monitor, topology, plan, operation),
       run: (operation) => failOver(app, topology, plan.to.id, operation),

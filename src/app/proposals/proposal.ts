@@ -9,7 +9,13 @@ export interface Question {
   readonly remarks: readonly Text[];
   /** What will be done, line by line. */
   readonly lines: readonly Text[];
+  /** What a dialog shows until the user asks for details: a sentence or two, and every loss. By default, the remarks. */
+  readonly brief?: readonly Text[];
 }
+
+/** Leaves out the remarks that have the template of a routine one. Whatever a plan adds later thus stays visible. */
+export const without = (remarks: readonly Text[], ...routine: readonly Text[]): Text[] =>
+  remarks.filter(({ key }) => !routine.some((one) => one.key === key));
 
 /**
  * A use case that has been planned, but has not changed anything. A dry run prints it, the editor and the tools have it

@@ -88,16 +88,20 @@ async function replacementQuestion(
     nodes.filter(({ answer }) => answer.kind === 'data'),
   );
   const names = joinTexts(programs.map(programName), ', ');
+  const deleted = text(
+    'This deletes its current data: all keys ({0}), functions and search indexes.',
+    formatCount(keys),
+  );
+  const advice = text(
+    'Stop the programs that write to it. If the restore fails or is canceled, the current data is put back.',
+  );
+  const writers = names
+    ? [text('Connected now: {0}. What they write during the restore is lost.', names)]
+    : [];
   return {
     title: text('Replace the data of {0}?', name),
-    remarks: [
-      text('This deletes its current data: all keys ({0}), functions and search indexes.', formatCount(keys)),
-      source,
-      text(
-        'Stop the programs that write to it. If the restore fails or is canceled, the current data is put back.',
-      ),
-      ...(names ? [text('Connected now: {0}. What they write during the restore is lost.', names)] : []),
-    ],
+    remarks: [deleted, source, advice, ...writers],
+    brief: [deleted, source, ...writers],
     lines: [],
   };
 }

@@ -11,7 +11,7 @@ import type { Application } from '../application';
 import { addNodes, planAddition, removeNode } from '../scaling';
 import { selectNode } from '../select-node';
 import { proposeFailover } from './failover';
-import type { Proposal } from './proposal';
+import { type Proposal, without } from './proposal';
 
 export interface Scaled {
   /** Names of the nodes that were added or removed. */
@@ -103,6 +103,12 @@ export function proposeNodeRemovals(
       plan,
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,
+      brief: [
+        ...(plan.successor ? [text('{0} becomes master first.', plan.successor.name)] : []),
+        ...(plan.moves.length > 0 ? [text('Its slots move to other masters first, with their keys.')] : []),
+        text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
+        ...without(plan.remarks, text('For 60 s the others refuse to meet {0} again', '')),
+      ],
       lines: stepLines(plan.steps),
       async check(operation) {
         if (plan.successor) await proposeFailover(app, topology, plan.successor.name).check?.(operation);

@@ -169,9 +169,16 @@ export function proposeRemoval(app: Application, topology: TopologySnapshot): Pr
       text('{0} was not created by this extension, so it cannot be removed here', topology.name),
       { next: text('Remove its containers with the tool that created them, or ignore them here.') },
     );
+  const remarks = topology.exercise
+    ? [text('The commands for its report are removed too; save the report first.')]
+    : [];
   return {
     title: text('Remove {0}?', topology.name),
-    remarks: [],
+    remarks,
+    brief: [
+      text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
+      ...remarks,
+    ],
     lines: removalSummary(topology),
     run: (operation) => removeTopology(app, topology, operation),
   };

@@ -1,5 +1,5 @@
 import { formatCount } from '../format';
-import { describeRestart, needsImage } from '../restart/restart-plan';
+import { describeRestart, loneMasters, needsImage } from '../restart/restart-plan';
 import { type Text, text } from '../text';
 import { specProblems } from '../validate-spec';
 import { type ApplyPlan, type ApplyStep, allSteps, type SizeStep } from './apply-plan';
@@ -72,6 +72,21 @@ export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
     }
   };
   return steps.flatMap(describe);
+}
+
+/** The restarts and removals among a plan's lines, in short. */
+export function interruption(plan: ApplyPlan): Text[] {
+  const kinds = new Set(allSteps(plan).map(({ kind }) => kind));
+  const restart =
+    loneMasters(plan.topology).length > 0
+      ? text('Nodes restart one at a time; a master without a replica is unavailable meanwhile.')
+      : text('Nodes restart one at a time, and clients have to reconnect.');
+  return [
+    ...(kinds.has('restart') ? [restart] : []),
+    ...(kinds.has('remove') || kinds.has('discardAdditions')
+      ? [text('Surplus nodes are deleted, with their volumes.')]
+      : []),
+  ];
 }
 
 /** What clients will notice, and what is risky about the result. */

@@ -16,7 +16,10 @@ export interface NodeChange {
 export interface RestartCheck {
   /** Whether the old image reads what the new one writes; undefined if the image stays, or nothing could be tried. */
   readonly wayBack: boolean | undefined;
+  /** The consequences that the trials have shown. */
   readonly notes: readonly Text[];
+  /** What was tried, and what that did to the nodes. Only of interest before the change. */
+  readonly tried?: readonly Text[];
   /** What a server reports for the changed directives; undefined if nothing could be tried yet. */
   readonly settings?: Readonly<Record<string, string>>;
 }

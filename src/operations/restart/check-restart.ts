@@ -103,15 +103,16 @@ async function tryChange(
   const verdict =
     results.find(({ way }) => way?.exists === false)?.way ?? results.find(({ way }) => way)?.way;
   const snapshots = results.map(({ source }) => source).join(', ');
-  const all = [
-    ...results.flatMap((result) => result.notes),
-    ...(snapshots ? [text('For that, these nodes wrote a snapshot (BGSAVE): {0}.', snapshots)] : []),
-    ...(verdict ? [verdict.note] : []),
-    ...notes,
-  ];
+  const all = [...results.flatMap((result) => result.notes), ...(verdict ? [verdict.note] : []), ...notes];
   return {
     wayBack: verdict?.exists,
     notes: distinctTexts(all),
+    tried: distinctTexts([
+      ...results.map(({ image }) =>
+        text('A temporary server with {0} has loaded the configuration and the data.', image),
+      ),
+      ...(snapshots ? [text('For that, these nodes wrote a snapshot (BGSAVE): {0}.', snapshots)] : []),
+    ]),
     settings,
   };
 }
@@ -241,6 +242,7 @@ interface WayBack {
 interface DataResult {
   /** The name of the node whose snapshot was tried. */
   readonly source: string;
+  readonly image: string;
   readonly notes: readonly Text[];
   /** Undefined if the image stays. */
   readonly way: WayBack | undefined;
@@ -268,14 +270,13 @@ async function tryData(
         ({ name, load }) => load.length > 0 && !kept.includes(name),
       );
       const notes = [
-        text('A temporary server with {0} has loaded the configuration and the data.', image),
         ...gone.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
         ...(await demandRoom(server, await readMemory(await monitor.connectionTo(master.id)), operation)),
       ];
       const way = needsImage(node, { image })
         ? await tryWayBack(monitor, trial, server, dump.file, operation)
         : undefined;
-      return { source: node.name, notes, way };
+      return { source: node.name, image, notes, way };
     });
   } finally {
     // Another operation may need the file to take the node's data through a restart.
@@ -341,7 +342,7 @@ async function tryWayBack(
   } catch (error) {
     if (!(error instanceof Rejected)) throw error;
     const note = text(
-      'There is no way back in place: {0} cannot read what {1} writes ({2}). To return, restore the backup from before the change into a new topology.',
+      'There is no way back in place: {0} cannot read what {1} writes ({2}).',
       old,
       image,
       error.why ?? '',

@@ -87,9 +87,10 @@ export async function reviewAndApply(
   if (!proposal.changes && proposal.differences.some(isPort))
     return offerCopy(context, topology, request, proposal.differences, mark);
   const file = mark === undefined && proposal.changes ? await fileOf(topology) : undefined;
+  const ofFile = file ? [] : fileRemarks(topology, mark);
   if (proposal.changes)
     await confirm(
-      { ...proposal, remarks: [...(file ? [] : fileRemarks(topology, mark)), ...proposal.remarks] },
+      { ...proposal, remarks: [...ofFile, ...proposal.remarks], brief: [...ofFile, ...proposal.brief] },
       t('Apply'),
     );
   const at = monitor.now();
@@ -135,8 +136,11 @@ async function offerCopy(
   const wanted = specOfCopy(specToRepeat(source), request);
   const offer = {
     title: text('{0} cannot be changed in place', source.name),
-    remarks: [text('These changes need a new topology, which can start with a copy of the data.')],
-    lines: differences.map(describeDifference),
+    remarks: [
+      text('These changes need a new topology, which can start with a copy of the data.'),
+      ...differences.map(describeDifference),
+    ],
+    lines: [],
   };
   await confirm(offer, t('Create a Copy…'));
   const surroundings = await surroundingsOf(context.monitor);

@@ -1,17 +1,18 @@
 import { failoverOutcome } from '../../app/failover';
 import { proposeFailover, proposePromotion } from '../../app/proposals/failover';
+import { possibleAdditions } from '../../domain/capabilities';
 import type { Candidate, FailoverPlan, Promotion } from '../../domain/failover/failover-plan';
 import { candidates, planFailover, planForShard, shardFor } from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
-import type { TopologySnapshot } from '../../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { observedRole, type Shard, topologyStructure } from '../../domain/topology';
-import type { Command } from '../command-context';
+import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst } from '../tree/selection';
 import { confirmAndRun } from './confirm';
-import { inform } from './inform';
+import { inform, offerCommand } from './inform';
 import { pickTopology } from './pick';
 import { pickUnlessSingle, quickPick } from './quick-pick';
 
@@ -23,7 +24,16 @@ export const failoverCommand: Command = async (from, args) => {
   const which = text('Select a topology to fail over');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const topology = await context.monitor.query(chosen.id);
-  const plan = await choosePlan(topology, args[0]);
+  const node = topology.nodes.find(({ id }) => id === args[0]);
+  const clicked = node && shardFor(topology, node.id);
+  const { shards } = topologyStructure(topology);
+  if (!clicked && shards.length > 0 && shards.every(isLone)) return offerReplica(context, topology, topology);
+  const shard = clicked ?? (await chooseShard(topology));
+  if (shard.master && isLone(shard)) return offerReplica(context, topology, shard.master);
+  const plan =
+    node && observedRole(node) === 'replica'
+      ? planFailover(topology, node.id)
+      : await choosePlan(topology, shard);
   const proposal =
     plan.kind === 'failover'
       ? proposeFailover(context, topology, plan.to.id)
@@ -35,14 +45,21 @@ export const failoverCommand: Command = async (from, args) => {
   inform(context.log, localize(failoverOutcome(outcome)));
 };
 
-/**
- * Plans the failover for the chosen node. Unless that is a replica, the user picks the replica, and first the shard if
- * necessary.
- */
-async function choosePlan(topology: TopologySnapshot, nodeId: unknown): Promise<FailoverPlan> {
-  const node = topology.nodes.find((n) => n.id === nodeId);
-  if (node && observedRole(node) === 'replica') return planFailover(topology, node.id);
-  const shard = (node && shardFor(topology, node.id)) || (await chooseShard(topology));
+const isLone = ({ replicas }: Shard): boolean => replicas.length === 0;
+
+/** @param lone the topology or the master that has no replica */
+function offerReplica(
+  { log }: CommandContext,
+  topology: TopologySnapshot,
+  lone: TopologySnapshot | NodeSnapshot,
+): void {
+  const offer = offerCommand(t('Add Replica…'), 'redisTopologyLab.addReplica', lone.id);
+  const offers = possibleAdditions(topology).includes('replica') ? [offer] : [];
+  inform(log, t('{0} has no replica to fail over to.', lone.name), ...offers);
+}
+
+/** Plans the failover of a shard, to the replica that the user picks. */
+async function choosePlan(topology: TopologySnapshot, shard: Shard): Promise<FailoverPlan> {
   if (!shard.master) return planForShard(topology, shard);
   const able = candidates(shard, topology);
   const fit = able.filter((c) => !c.unfit);

@@ -1,4 +1,4 @@
-import { env, type MessageItem, window, workspace } from 'vscode';
+import { env, type MessageItem, window } from 'vscode';
 import { type Diagnosis, diagnoseTopology } from '../../app/diagnose';
 import { proposeRepair } from '../../app/proposals/repair';
 import { planRepair, type RepairResult, verifyTopology } from '../../app/repair';
@@ -116,7 +116,11 @@ function showResult({ log }: CommandContext, result: RepairResult): void {
   const content = result.edits.map(localize).join('\n');
   inform(log, t('The problem returns when the containers are recreated, unless you change your own files.'), {
     title: t('Show What to Change'),
-    run: async () => window.showTextDocument(await workspace.openTextDocument({ content })),
+    async run() {
+      const options = { modal: true, detail: content };
+      if (await window.showInformationMessage(t('Change this in your own files'), options, t('Copy')))
+        await env.clipboard.writeText(content);
+    },
   });
 }
 

@@ -74,7 +74,11 @@ export const removeTopologyCommand: Command = async (from, args) => {
   const which = text('Select a topology to remove');
   const { context, topology } = await pickTopology(from, args, which, 'removable');
   const proposal = proposeRemoval(context, topology);
-  await confirm({ ...proposal, remarks: await whatStays(context.monitor, topology.id) }, t('Remove'));
+  const stays = await whatStays(context.monitor, topology.id);
+  await confirm(
+    { ...proposal, remarks: [...proposal.remarks, ...stays], brief: [...(proposal.brief ?? []), ...stays] },
+    t('Remove'),
+  );
   await withViewProgress(context.log, proposal.run);
 };
 

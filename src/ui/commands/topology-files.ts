@@ -117,7 +117,10 @@ async function confirmCreation(
     });
   if (workspaceState.get(agreementKey(mark)) === whatRuns(spec, seed)) return;
   const title = text('Create {0} from its topology file?', spec.name);
-  await confirm({ ...proposeCreation(context, spec, undefined, seed), title }, t('Create'));
+  const proposal = proposeCreation(context, spec, undefined, seed);
+  // These decide what runs, and a stranger may have written them.
+  const risky = [spec.image, ...spec.extraConfig].map((line) => text('{0}', line));
+  await confirm({ ...proposal, title, brief: [...proposal.remarks, ...risky] }, t('Create'));
   await workspaceState.update(agreementKey(mark), whatRuns(spec, seed));
 }
 

@@ -201,6 +201,14 @@ export class Workbench {
     return this.page.locator('.monaco-dialog-box').filter({ hasText: text });
   }
 
+  /** Unfolds a confirmation. @returns its whole text */
+  async dialogDetails(text: string | RegExp): Promise<string> {
+    const button = this.dialog(text).getByRole('button', { name: 'Show Details' });
+    await button.click();
+    await button.waitFor({ state: 'hidden' });
+    return (await this.dialog(text).textContent()) ?? '';
+  }
+
   /** Clicks a button in a modal dialog. */
   async answerDialog(text: string | RegExp, button: string): Promise<void> {
     await this.dialog(text).getByRole('button', { name: button }).click();

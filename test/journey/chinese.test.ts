@@ -71,6 +71,12 @@ journey(
     demandChinese('the document', headings.join(' | '));
     await picture('inspect');
 
+    await workbench.runCommand('Redis 拓扑: Docker 上下文与引擎…');
+    await workbench.quickInput.row('使用 Docker 上下文…').waitFor();
+    await picture('group');
+    await workbench.quickInput.escape();
+    await workbench.quickInput.closed();
+
     errors.expect(/localhost:1/);
     await workbench.runCommand('Redis 拓扑: 创建拓扑…');
     for (const step of ['shape', 'name', 'size'] as const) await wizard.enter(step);

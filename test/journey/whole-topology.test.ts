@@ -57,7 +57,7 @@ journey('verify, stop all, start all and remove a topology', 'whole', async (me)
     .locator(`[role=treeitem][aria-label^="${name}"]`)
     .first()
     .waitFor({ state: 'detached' });
-  await dashboard.frame.getByText('This topology no longer exists').waitFor();
+  await workbench.page.getByRole('tab', { name, exact: true }).waitFor({ state: 'detached' });
   await picture('4-removed');
   await ground.gone(name);
 });

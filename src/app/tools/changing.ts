@@ -67,11 +67,13 @@ export const repairTool: AssistantTool = changingTool(
     return {
       question: { ...proposal, remarks: [...proposal.remarks, ...planned.edits] },
       async run({ operation, decide, translate }) {
-        const result = plainRepair(await proposeRepair(app, planned, decide).run(operation), translate);
+        const done = await proposeRepair(app, planned, decide).run(operation);
+        const result = plainRepair(done, translate);
         return [
           result.resolved ? `Repaired and verified: ${result.summary}` : result.summary,
           ...result.remaining.map((left) => `- \`${left.id}\`: ${left.what} (${left.remedy})`),
           ...result.unchecked,
+          ...done.remarks,
           ...result.edits,
         ];
       },

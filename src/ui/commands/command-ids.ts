@@ -84,6 +84,8 @@ export const COMMAND_IDS = [
   'redisTopologyLab.engineCommands',
   'redisTopologyLab.addServers',
   'redisTopologyLab.removeServers',
+  'redisTopologyLab.checkCluster',
+  'redisTopologyLab.stopClusterCheck',
 ] as const;
 
 export type CommandId = (typeof COMMAND_IDS)[number];

@@ -12,6 +12,7 @@ import { addServers, removeServers } from './addresses';
 import { changeSettings, changeVersion } from './apply';
 import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './backup';
 import { exportBackupCommand, importDataCommand } from './backup-files';
+import { checkClusterCommand, stopClusterCheckCommand } from './cluster-check';
 import type { CommandId } from './command-ids';
 import { drillCommand } from './drill';
 import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuiltIn } from './engines';
@@ -156,4 +157,6 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.engineCommands': groupCommand(GROUPS.engineCommands),
   'redisTopologyLab.addServers': addServers,
   'redisTopologyLab.removeServers': removeServers,
+  'redisTopologyLab.checkCluster': checkClusterCommand,
+  'redisTopologyLab.stopClusterCheck': stopClusterCheckCommand,
 };

@@ -112,9 +112,10 @@ export const fixCommand: Command = async (from, args) => {
 function showResult({ log }: CommandContext, result: RepairResult): void {
   const dashboard = offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', result.examined.id);
   inform(log, resultMessage(result), ...(result.resolved ? [] : [dashboard]));
+  if (result.remarks.length > 0) inform(log, result.remarks.map(localize).join(' '), dashboard);
   if (result.edits.length === 0) return;
   const content = result.edits.map(localize).join('\n');
-  inform(log, t('The problem returns when the containers are recreated, unless you change your own files.'), {
+  inform(log, t('To make this repair permanent, change your own command or files.'), {
     title: t('Show What to Change'),
     async run() {
       const options = { modal: true, detail: content };

@@ -27,7 +27,7 @@ export async function runWizard(
   const context = await surroundingsOf(monitor);
   const taken = await context.takenNames();
   const sequence = { title: t('Create Topology'), first: correction && STEP_OF[correction.wrong] };
-  const steps = wizardSteps(context, taken, correction);
+  const steps = wizardSteps(context, correction);
   try {
     const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
     if (!draft) return undefined;
@@ -49,12 +49,8 @@ export interface Correction {
 /** Index of the step that asks for each of them. */
 export const STEP_OF: Readonly<Record<Correction['wrong'], number>> = { image: 3, ports: 4 };
 
-/** The steps in order. Names in `taken` are not proposed. */
-export function wizardSteps(
-  context: WizardContext,
-  taken: readonly string[],
-  correction?: Correction,
-): Step<Draft>[] {
+/** The steps in order. */
+export function wizardSteps(context: WizardContext, correction?: Correction): Step<Draft>[] {
   const unavailable = correction?.wrong === 'image' ? correction.draft.spec.image : undefined;
   return [
     shapeStep(context.needsHostClients),

@@ -5,6 +5,7 @@ import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { TopologyLocks } from '../../../src/app/topology-locks';
 import { Cancelled } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
+import { observedRole } from '../../../src/domain/topology';
 import { topologyFile } from '../../../src/domain/topology-file';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { ofName } from '../../../src/monitor/known-topologies';
@@ -15,6 +16,7 @@ import { performTask } from '../../../src/ui/commands/topology-files';
 import { answers, asked, Uri } from '../../unit/fake-vscode';
 import { CORE } from '../core';
 import { Bed, work } from './bed';
+import { createAndDie } from './create-and-die';
 
 vi.mock('vscode', () => import('../../unit/fake-vscode'));
 
@@ -72,3 +74,22 @@ test(
     expect(await bed.leftovers(made.id)).toEqual([]);
   },
 );
+
+test('a file’s task finishes a creation that was interrupted', async () => {
+  const spec = await bed.spec('replication', 'redis:8.0', { replicas: 1 });
+  const file = `${spec.name}.redis-topology.json`;
+  writeFileSync(join(folder, file), topologyFile(spec));
+  await createAndDie(spec, 'Connecting');
+  await bed.monitor.refresh();
+  const { id = '', state } = ofName(bed.monitor, spec.name) ?? {};
+  bed.adopt(id);
+  expect(state).toBe('incomplete');
+  await performTask(
+    context,
+    { type: 'redisTopology', action: 'up', file },
+    Uri.file(folder) as never,
+    work(),
+  );
+  const finished = await bed.monitor.query(id);
+  expect([finished.state, ...finished.nodes.map(observedRole)]).toEqual(['complete', 'master', 'replica']);
+});

@@ -1,32 +1,19 @@
-import { spawn } from 'node:child_process';
-import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { listTopologyContainers, removeContainer } from '../../../src/docker/containers';
 import { Failure } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import type { Shape, Spec } from '../../../src/domain/spec';
+import type { Shape } from '../../../src/domain/spec';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishTopology } from '../../../src/operations/create/bring-up';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Bed, work } from './bed';
+import { createAndDie } from './create-and-die';
 
 const bed = new Bed();
 afterAll(() => bed.dispose());
-
-/** Runs a creation in a process of its own and kills it when a step is reached. */
-function createAndDie(spec: Spec, atStep: string): Promise<void> {
-  const script = join(__dirname, 'create-until-killed.ts');
-  const child = spawn(process.execPath, ['--import', 'tsx', script, JSON.stringify(spec)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  child.stdout.on('data', (data: Buffer) => {
-    if (String(data).includes(atStep)) child.kill('SIGKILL');
-  });
-  return new Promise((resolve) => child.on('exit', () => resolve()));
-}
 
 /** Another window, opened right after unless said otherwise: the process that created is known to be gone. */
 async function another(afterMs = 0): Promise<EngineMonitor> {

@@ -21,7 +21,7 @@ test('backups stay in the tree without topologies, unless the welcome text has t
   store.setEngine({ kind: 'ready', name: 'default', version: '28' });
   expect(labels()).toEqual([]);
   store.setSaved([backup]);
-  expect(labels()).toEqual(['Backups']);
+  expect(labels()).toEqual(['Create Topology…', 'Start Exercise…', 'Backups']);
   store.setEngine({ kind: 'connecting', name: 'default' });
   expect(labels()).toEqual([]);
   sessions.dispose();
@@ -36,9 +36,10 @@ test('a backup that is named after its topology does not repeat the name', () =>
   const { store } = sessions.main.monitor;
   store.setEngine({ kind: 'ready', name: 'default', version: '28' });
   store.setSaved([backup, { ...backup, id: 'b2', name: 'shop' }]);
-  expect(topRows(sessions)[0]?.children?.map(({ view }) => view.description)).toEqual([
-    'of shop · 0 keys',
-    '0 keys',
-  ]);
+  expect(
+    topRows(sessions)
+      .at(-1)
+      ?.children?.map(({ view }) => view.description),
+  ).toEqual(['of shop · 0 keys', '0 keys']);
   sessions.dispose();
 });

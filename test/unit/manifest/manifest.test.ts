@@ -125,6 +125,7 @@ describe('commands', () => {
       'exportCommands',
       'engineCommands',
       'addServers',
+      'checkCluster',
     ]);
   });
 });
@@ -271,12 +272,14 @@ describe('when-clauses', () => {
     expect([...keys].sort()).toEqual([
       'redisTopologyLab.builtInEngine',
       'redisTopologyLab.can',
+      'redisTopologyLab.checkingCluster',
       'redisTopologyLab.empty',
       'redisTopologyLab.engine',
       'redisTopologyLab.file',
       'redisTopologyLab.inTerminals',
     ]);
-    for (const key of keys) expect(readText('src/ui/context-keys.ts')).toContain(`'${key}'`);
+    const setters = readText('src/ui/context-keys.ts') + readText('src/ui/commands/cluster-check.ts');
+    for (const key of keys) expect(setters).toContain(`'${key}'`);
   });
 
   it.each([

@@ -142,6 +142,9 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.copyConnectionCode':
         'Copies code that connects a client library of your choice. It reads the password from the environment.',
       'redisTopologyLab.copyAddress': 'Copies the address at which a node can be reached.',
+      'redisTopologyLab.checkCluster':
+        'Records what your programs send to a topology that is not a cluster, to report what a cluster would do with it.',
+      'redisTopologyLab.stopClusterCheck': 'Ends the recording and opens its report.',
       'redisTopologyLab.copyPassword': 'Copies the password of a topology or of one of its users.',
       'redisTopologyLab.exportCa': 'Saves the CA certificate that clients of a TLS topology must trust.',
       'redisTopologyLab.chooseClientPlace':

@@ -38,7 +38,7 @@ async function run({ correction, ...around }: Around = {}) {
     withFreePorts: around.ports ?? (async (spec: Spec) => spec),
   };
   const sequence = { title: 'Create Topology', first: correction && STEP_OF[correction.wrong] };
-  const steps = wizardSteps(surroundings, taken, correction);
+  const steps = wizardSteps(surroundings, correction);
   const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
   if (!draft) throw new Error('went back from the first step');
   return draft;

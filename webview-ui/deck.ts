@@ -183,6 +183,10 @@ const troubleOf = ({ findings, health, snapshot }: Scene, whole: string): string
 
 /** A healthy topology in one sentence. */
 function summary({ snapshot, structure }: Scene): string {
+  const { nodes } = snapshot;
+  const asked = nodes.filter(({ answer }) => answer.kind !== 'notAsked').length;
+  if (asked < nodes.length)
+    return t('No problems found; {0} of {1} nodes could be asked', asked, nodes.length);
   const replicas = structure.shards.some((s) => s.replicas.length > 0);
   const master = structure.shards[0]?.master?.name ?? '';
   switch (snapshot.shape) {

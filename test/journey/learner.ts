@@ -8,7 +8,11 @@ import type { Traveller } from './journey';
 import { readableTerminal } from './text';
 import { seeRow } from './tree';
 
-export const settings = { ...readableTerminal, 'redisTopologyLab.defaultImage': 'redis:8.0' };
+export const settings = {
+  ...readableTerminal,
+  'redisTopologyLab.defaultImage': 'redis:8.0',
+  'redisTopologyLab.discovery.enabled': false,
+};
 
 /** Someone who works through an exercise in the dashboard and its console. */
 export class Learner {

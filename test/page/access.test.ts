@@ -104,13 +104,14 @@ test('everything is reached by Tab, in the order in which it stands, with a visi
     expect(at.seen, `focus on ${at.name}`).toBe(true);
     reached.push(at.name);
   }
-  expect(reached.slice(0, 7)).toEqual([
+  expect(reached.slice(0, 8)).toEqual([
     'Skip to Nodes',
     'Failure Drill…',
     'Failover…',
     'Move Slots…',
     'Add',
     'Connect…',
+    'Console',
     'More actions',
   ]);
   expect(reached).toContain('Slots: use the arrow keys to move, plus and minus to zoom');

@@ -3,7 +3,7 @@ import type { JoiningNode } from '../../src/domain/snapshot';
 import { text } from '../../src/domain/text';
 import { containerOf } from '../../src/domain/topology';
 import { pages } from './open-page';
-import { bar, button, calls, deck, deckWords, pulse, rail, shape } from './parts';
+import { bar, button, calls, deck, deckWords, rail, shape } from './parts';
 import { cluster, clusterFailover, clusterWithHole, movingSlots } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
 import { running } from './snapshots/migration';
@@ -138,17 +138,15 @@ test('creation: under way, broken off with a way to finish it, and with containe
 test('an addition that nobody finished can be finished and removed, also while there are findings', async () => {
   const o = await open();
   const snapshot = replication();
-  const joining = snapshot.nodes
-    .slice(2)
-    .map(
-      (node): JoiningNode => ({
-        ...node,
-        container: containerOf(node),
-        addition: 'a',
-        planned: 1,
-        state: 'abandoned',
-      }),
-    );
+  const joining = snapshot.nodes.slice(2).map(
+    (node): JoiningNode => ({
+      ...node,
+      container: containerOf(node),
+      addition: 'a',
+      planned: 1,
+      state: 'abandoned',
+    }),
+  );
   const nodes = snapshot.nodes.slice(0, 2);
   await o.show({ ...snapshot, nodes, joining: joining.map((node) => ({ ...node, state: 'joining' })) });
   expect((await deckWords(o)).says).toBe('Being added: cache-6381');
@@ -188,9 +186,7 @@ test('one button is obvious: a drill where all is well, a start where all is sto
 test('nothing shifts by a pixel, whatever the deck has to say', async () => {
   const o = await open({ width: 1100 });
   const places = async () => {
-    const boxes = await Promise.all(
-      [bar(o), deck(o), pulse(o), shape(o), rail(o)].map((part) => part.boundingBox()),
-    );
+    const boxes = await Promise.all([bar(o), deck(o), shape(o), rail(o)].map((part) => part.boundingBox()));
     return boxes.map((box) => box && [box.x, box.y, box.width]);
   };
   const healthy = cluster();

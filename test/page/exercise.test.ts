@@ -80,3 +80,33 @@ test.each([
   expect(await offences()).toEqual([]);
   await close();
 });
+
+test('a wrong MEET from a terminal stays explained after the node has given up', {
+  tags: ['all'],
+}, async () => {
+  const { page, show, close } = await open();
+  const calm: PageSnapshot = { ...cluster({ name: 'learn' }), exercise: { shape: 'cluster', done: 0 } };
+  const nodes = calm.nodes.map((node, i) => {
+    const { answer } = node;
+    if (i > 0 || answer.kind !== 'data' || !answer.cluster?.peers[1]) return node;
+    const stranger = { ...answer.cluster.peers[1], id: 'new', ip: '127.0.0.1', flags: ['handshake'] };
+    return {
+      ...node,
+      answer: { ...answer, cluster: { ...answer.cluster, peers: [...answer.cluster.peers, stranger] } },
+    };
+  });
+  await show({ ...calm, nodes });
+  await show(calm);
+  expect(await page.locator('.mistake').textContent()).toContain('127.0.0.1 is the container itself');
+  await close();
+});
+
+test('in a topology called “sentinel”, the sentinels’ cards keep their whole names', {
+  tags: ['all'],
+}, async () => {
+  const { page, show, close } = await open();
+  const nodes = sentinel().nodes.map((node) => ({ ...node, name: node.name.replace('sessions-s', 's') }));
+  await show({ ...sentinel(), name: 'sentinel', nodes });
+  expect(await page.locator('.watchmen .name').first().innerText()).toBe('sentinel-1');
+  await close();
+});

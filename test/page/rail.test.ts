@@ -39,7 +39,7 @@ test('what happened stands newest first, under its day, with its time', async ()
 
 test('a failover unfolds into its steps, with times after its cause; a pin of the chart leads to it', async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: happened });
+  await o.show(sentinel(), {}, { history: fiveMinutes(sentinel()), timeline: happened });
   const unfold = rail(o).locator('.unfold');
   expect(await unfold.getAttribute('aria-expanded')).toBe('false');
   await pulse(o).locator('.pin').last().click();

@@ -9,6 +9,9 @@ import { MASK } from '../../src/domain/mask';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
 import type { CallResult, ConsoleCall } from '../../src/protocol';
 
+/** How long the diagram shows the way of a key, which says nothing about the present. ms */
+const MARKED_MS = 30_000;
+
 /** The page's side of the console: the entries, the lines that wait for their turn, and the servers' command lists. */
 export class ConsoleModel {
   entries: readonly ConsoleEntry[] = [];
@@ -46,6 +49,7 @@ export class ConsoleModel {
     for (const entry of entries) {
       if (entry.state === 'running') this.witnessed.add(entry.id);
       if (entry.state === 'running' || entry.id === this.latest?.id) this.latest = entry;
+      if (entry === this.latest && entry.path) setTimeout(() => this.unmark(entry), MARKED_MS);
       if (this.witnessed.has(entry.id))
         this.onProgress(
           entry,
@@ -117,6 +121,12 @@ export class ConsoleModel {
   cancel(): void {
     this.queue.splice(1);
     void this.call({ name: 'console', action: 'cancel' });
+  }
+
+  private unmark(entry: ConsoleEntry): void {
+    if (this.latest !== entry) return;
+    this.latest = undefined;
+    this.redraw();
   }
 
   private async call(call: ConsoleCall): Promise<unknown> {

@@ -74,7 +74,9 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
       el(
         'span',
         { class: 'tools' },
-        can.includes('reachable') &&
+        // While the console is open, a click on the card must not open a terminal by accident.
+        !scene.consoleNode &&
+          can.includes('reachable') &&
           iconButton(
             'terminal',
             t('Open redis-cli on {0}', node.name),
@@ -134,6 +136,8 @@ const mark = (level: Level): VNode =>
 
 /** A node's state, short enough to fit beside its name. */
 function besideName(node: NodeSnapshot, { snapshot, healthOf }: Scene): string {
+  // The reason has a line of its own.
+  if (node.answer.kind === 'notAsked') return '';
   const unusual = unusualState(node);
   if (unusual) return localize(unusual);
   // A problem has a line of its own.
@@ -149,7 +153,10 @@ function lines(node: NodeSnapshot, scene: Scene): readonly (readonly Child[])[] 
   // A learner needs the address at which the other nodes reach it.
   if (scene.snapshot.exercise) {
     const isPlainReplica = observedRole(node) === 'replica' && scene.healthOf(node).level === 'ok';
-    return [...about.slice(0, isPlainReplica ? 0 : 1), [el('span', { class: 'address' }, addressOf(node))]];
+    return [
+      ...(isPlainReplica ? [[t('replica')]] : about.slice(0, 1)),
+      [el('span', { class: 'address' }, addressOf(node))],
+    ];
   }
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return about;

@@ -127,7 +127,7 @@ export function repairText(repair: Repair, nodes: readonly NodeSnapshot[]): Text
     case 'repoint':
       return text('Make these replicas follow the master.');
     case 'setMasterPassword':
-      return text('Give the replica its master’s password.');
+      return text('Make the replica log in as its master expects.');
     case 'allowPromotion':
       return text('Allow these replicas to become master (replica-priority 100).');
     case 'makeReadOnly':
@@ -205,7 +205,7 @@ export function repairedText(repair: Repair, changed: readonly string[]): Text {
       return text('Set the timeouts of {0}', who);
     case 'setSentinelPassword':
     case 'setMasterPassword':
-      return text('Gave {0} the master’s password', who);
+      return text('Corrected the login of {0}', who);
     case 'moveSentinelFile':
       return text('Moved the configuration of {0} to a writable folder', who);
     case 'repoint':

@@ -97,8 +97,10 @@ function loginOf(directives: readonly Directive[]): Login | undefined {
     if (name !== 'default' && password !== undefined && mayAll && rules.includes('on'))
       return { user: name, password };
   }
+  // A replica without users of its own does not know the one that it has on its master.
+  const mayHaveUsers = directives.some(([name]) => ['user', 'aclfile', 'include'].includes(name));
   return (
-    pair(value('masteruser'), value('masterauth')) ??
+    (mayHaveUsers ? pair(value('masteruser'), value('masterauth')) : undefined) ??
     pair(sentinelOwn(directives, 'sentinel-user'), sentinelOwn(directives, 'sentinel-pass'))
   );
 }

@@ -8,7 +8,6 @@ import type { Persistence } from '../../domain/spec';
 import { type CommandLine, readCommandLine, readScript } from './command-line';
 import { serviceOf } from './compose';
 import {
-  type Configuration,
   type Directive,
   directivesIn,
   type Monitored,
@@ -118,7 +117,9 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     port,
     otherPort: tls?.alone ? undefined : other,
     expectedPort: port ?? usual,
-    login: told.login ?? (await loginElsewhere(told, env, read)),
+    login:
+      readConfiguration(`${content}\n${(await read(told.aclFile)) ?? ''}`).login ??
+      (await loginElsewhere(env, read)),
     aliases: networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]),
     monitors: sentinel ? told.monitors : [],
     follows: told.follows,
@@ -177,17 +178,8 @@ function usualPort(exposed: readonly string[], sentinel: boolean): number {
 
 type Read = (path: string | undefined) => Promise<string | undefined>;
 
-/**
- * Finds a login in the ACL file, in a variable, or in a file named by a variable, which is how Docker secrets are
- * passed.
- */
-async function loginElsewhere(
-  { aclFile }: Configuration,
-  env: ReadonlyMap<string, string>,
-  read: Read,
-): Promise<Login | undefined> {
-  const user = aclFile && readConfiguration((await read(aclFile)) ?? '').login;
-  if (user) return user;
+/** Finds a login in a variable, or in a file named by a variable, which is how Docker secrets are passed. */
+async function loginElsewhere(env: ReadonlyMap<string, string>, read: Read): Promise<Login | undefined> {
   const files = PASSWORD_VARIABLES.map((name) => `${name}_FILE`);
   const password =
     variable(env, PASSWORD_VARIABLES) || ((await read(variable(env, files) || undefined)) ?? '').trim();

@@ -80,6 +80,7 @@ describe('a configuration', () => {
     ['user adm on #0123 +@all', undefined],
     ['user reader on >p +@read\nmasteruser repl\nmasterauth q', { user: 'repl', password: 'q' }],
     ['masterauth q', undefined],
+    ['masteruser repl\nmasterauth q', undefined],
     ['sentinel sentinel-user s\nsentinel sentinel-pass q', { user: 's', password: 'q' }],
   ])('%s lets in %j', (content, login) => {
     expect(readConfiguration(content).login).toEqual(login);

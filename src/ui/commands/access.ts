@@ -199,7 +199,7 @@ async function alsoFor(
   const items = all.map((one) => ({
     label: one.node.name,
     description: localize(describeNode(one.node, one.topology)),
-    picked: chosen.some(({ node }) => node.id === one.node.id),
+    picked: chosen.some(({ topology }) => topology.id === one.topology.id),
     one,
   }));
   const picked = await window.showQuickPick(items, {

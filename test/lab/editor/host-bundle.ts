@@ -29,8 +29,8 @@ export async function bundleSuites(folder: string): Promise<string> {
     format: 'cjs',
     target: 'node20',
     sourcemap: 'inline',
-    // `mocha` is resolved from node_modules above the bundle; `vscode` is provided by the extension host.
-    external: ['vscode', 'mocha'],
+    // Packages are resolved from node_modules above the bundle; `vscode` is provided by the extension host.
+    external: ['vscode', 'mocha', 'dockerode'],
     logLevel: 'warning',
   });
   return SUITES_FILE;

@@ -72,7 +72,10 @@ const act: PageActions = {
     if (openDraft()) closeForm(() => {});
     const node =
       rail.kind === 'node' ? nodes().find(({ id, container }) => id === rail.id && container) : undefined;
-    change({ ...view, rail, consoleNode: node?.id ?? view.consoleNode });
+    // A learner clicks a node to type on it. Its details would hide what happens meanwhile.
+    const isTyping =
+      node && state.kind === 'shown' && state.snapshot.exercise && view.isConsoleOpen !== false;
+    change({ ...view, rail: isTyping ? ACTIVITY : rail, consoleNode: node?.id ?? view.consoleNode });
     if (node) focusConsole();
   },
   showConsole(isConsoleOpen) {

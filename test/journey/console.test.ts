@@ -10,7 +10,9 @@ async function seeTogether(
   { dashboard }: Learner,
   slug: string,
 ): Promise<void> {
-  const parts = dashboard.frame.locator('.exercise [aria-current] > :is(p, .strip), .shape .node, .console');
+  const parts = dashboard.frame.locator(
+    '.exercise [aria-current] > :is(p, .strip), .shape .node, .address, .console',
+  );
   const hidden = (): Promise<string[]> =>
     parts.evaluateAll(
       (all) =>

@@ -6,7 +6,7 @@ import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { Dashboard } from './dashboard';
 import type { Traveller } from './journey';
 import { readableTerminal } from './text';
-import { seeRow } from './tree';
+import { rowOf, seeRow } from './tree';
 
 export const settings = {
   ...readableTerminal,
@@ -43,6 +43,7 @@ export class Learner {
   }
 
   async findDashboard(): Promise<void> {
+    await rowOf(this.me.workbench, this.name).waitFor();
     this.dashboard = await Dashboard.shown(this.me.workbench, this.name);
   }
 

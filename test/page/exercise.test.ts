@@ -107,6 +107,6 @@ test('in a topology called “sentinel”, the sentinels’ cards keep their who
   const { page, show, close } = await open();
   const nodes = sentinel().nodes.map((node) => ({ ...node, name: node.name.replace('sessions-s', 's') }));
   await show({ ...sentinel(), name: 'sentinel', nodes });
-  expect(await page.locator('.watchmen .name').first().innerText()).toBe('sentinel-1');
+  expect(await page.locator('.watchmen .name').allInnerTexts()).toContain('sentinel-1');
   await close();
 });

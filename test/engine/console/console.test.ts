@@ -22,7 +22,7 @@ describe.each([
     (await me.type(0, line)).path?.stops.map((stop) => stop.seen);
 
   beforeAll(async () => {
-    const spec = await bed.spec('replication', image, { replicas: 1, auth: 'password', tls });
+    const spec = await bed.spec('replication', image, { replicas: 1, auth: 'password', ...(tls && { tls }) });
     me = new Typist(app, (await bed.create(spec, { password: PASSWORD })).id);
   });
   afterAll(async () => {

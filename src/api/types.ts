@@ -218,6 +218,8 @@ export interface RepairResult {
   readonly unchecked: readonly string[];
   /** What users have to change in their own files or commands for the repair to last. */
   readonly edits: readonly string[];
+  /** Backups that were made, what a restart undoes, and advice that was not followed. */
+  readonly notes?: readonly string[];
 }
 
 /** The original names of these types. */

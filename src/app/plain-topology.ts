@@ -118,5 +118,6 @@ export function plainRepair(result: RepairResult, translate?: Translate) {
     remaining: result.remaining.map((finding) => plainFinding(finding, result.examined.nodes, translate)),
     unchecked: rendered(result.unchecked, translate),
     edits: rendered(result.edits, translate),
+    notes: rendered(result.remarks, translate),
   };
 }

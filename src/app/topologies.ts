@@ -43,17 +43,25 @@ export async function openTopology(
 export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
   app.at(id).monitor.query(id);
 
+/** Says that the list may be incomplete; undefined if all containers have been examined. */
+export const unfinishedDiscovery = ({ all }: Application['sessions']): Text | undefined =>
+  all.some(({ monitor }) => monitor.discovery.busy)
+    ? text('Some containers could not be examined in time, so topologies may be missing. Try again.')
+    : undefined;
+
 async function locate({ sessions }: Application, wanted: string | undefined): Promise<string> {
   await refreshAll(sessions);
   const all = sessions.topologies;
   const found = wanted === undefined ? all.length === 1 && all[0] : topologyNamed(sessions, wanted);
   if (found) return found.topology.id;
+  const next = unfinishedDiscovery(sessions);
   const names = all.map(({ topology }) => topology.name).join(', ');
   if (wanted !== undefined)
-    throw new Failure(text('There is no topology {0}', wanted), { why: `known: ${names || 'none'}` });
+    throw new Failure(text('There is no topology {0}', wanted), { why: `known: ${names || 'none'}`, next });
   throw new Failure(
     all.length === 0
       ? text('There are no topologies')
       : text('There are several topologies. Name one: {0}', names),
+    { next },
   );
 }

@@ -4,10 +4,10 @@ import type { Application } from '../app/application';
 import { Cancelled, Failure } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
-import { text } from '../domain/text';
+import { type Text, text } from '../domain/text';
 import { createApplication } from './application';
 import { LONGEST_TIMER_MS } from './options';
-import { Output } from './output';
+import { Output, say } from './output';
 import { type PasswordOptions, readLogin } from './password';
 
 /** The options of every command, and those that mean the same in all that have them. */
@@ -92,9 +92,14 @@ export async function perform(
   const { timeout = Number.POSITIVE_INFINITY } = options;
   const deadline = timeout > LONGEST_TIMER_MS ? undefined : AbortSignal.timeout(timeout);
   const signal = deadline ? AbortSignal.any([interrupted.signal, deadline]) : interrupted.signal;
+  let lastStep: Text | undefined;
+  const step = (what: Text): void => {
+    lastStep = what;
+    out.step(what);
+  };
   try {
     const login = await unlessCancelled(readLogin(options), signal);
-    const operation = { signal, step: out.step.bind(out), acceptLoss: options.acceptLoss };
+    const operation = { signal, step, acceptLoss: options.acceptLoss };
     const working = work({ app, out, operation, options, login, deadline });
     const code = await (onInterrupt === 'exit' ? unlessCancelled(working, signal) : working);
     process.exitCode = typeof code === 'number' ? code : code === false ? FAILED : OK;
@@ -102,7 +107,12 @@ export async function perform(
     process.exitCode = exitCodeAfter(interrupted.signal);
     if (!(error instanceof Cancelled)) out.failure(error, topology);
     else if (deadline?.aborted)
-      out.failure(new Failure(text('“{0}” was not done in time and was canceled', command.name())), topology);
+      out.failure(
+        new Failure(text('“{0}” was not done in time and was canceled', command.name()), {
+          why: lastStep && say(lastStep),
+        }),
+        topology,
+      );
   } finally {
     out.clear();
     await app.close();

@@ -3,7 +3,7 @@
  * these are left out whoever sends them.
  */
 const ADMINISTRATION =
-  /^(?:info|role|time|auth|hello|select|quit|asking|subscribe|client|command|config|acl|module|memory|latency|slowlog|cluster|replconf|p?sync|replicaof|slaveof|failover|migrate|restore-asking)(?:\||$)/;
+  /^(?:info|role|time|auth|hello|select|quit|asking|subscribe|pubsub|client|command|config|acl|module|memory|latency|slowlog|cluster|replconf|p?sync|replicaof|slaveof|failover|migrate|restore-asking)(?:\||$)/;
 
 /**
  * Commands by which modules pass on parts of a program's command, or find each other. Servers count the program's own

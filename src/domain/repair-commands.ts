@@ -1,11 +1,12 @@
+import { backupNotice } from './failover/histories';
 import type { Finding } from './findings/rule';
 import { configWord, shellWord } from './quoting';
 import { planRepair } from './repair/plan-repair';
 import { advise, repairText } from './repair/repair';
-import { PASSWORD, type RepairStep } from './repair/repair-plan';
+import { PASSWORD, type RepairPlan, type RepairStep } from './repair/repair-plan';
 import type { KeyCounts } from './repair/settle-slots';
 import type { TopologySnapshot } from './snapshot';
-import { joinTexts, text } from './text';
+import { joinTexts, type Text, text } from './text';
 
 /** The options with which redis-cli reaches a node from this machine. */
 export type ClientOptions = (nodeId: string) => readonly string[];
@@ -28,7 +29,7 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
   if (plan && !isGuess && steps.every((lines) => lines !== undefined))
     return {
       ...rest,
-      remedy: advise(joinTexts([said, ...plan.givesUp], '. ') ?? said),
+      remedy: advise(joinTexts([said, ...warningsOf(plan, topology)], '. ') ?? said),
       commands: steps.flat(),
     };
   const next =
@@ -36,6 +37,17 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
       ? [text('Run “{0}” where all nodes can be reached.', 'redis-cli --cluster fix HOST:PORT')]
       : [];
   return { ...rest, remedy: advise(joinTexts([said, ...next], '. ') ?? said) };
+}
+
+/** Nobody makes the backup that the plan announces. */
+function warningsOf({ givesUp, overwrites = [] }: RepairPlan, { nodes }: TopologySnapshot): Text[] {
+  const names = nodes.filter(({ id }) => overwrites.some(({ node }) => node === id)).map(({ name }) => name);
+  const [notice] = backupNotice(names);
+  return givesUp.map((said) =>
+    said.key === notice?.key
+      ? text('This overwrites the data of {0}: save a copy first', names.join(', '))
+      : said,
+  );
 }
 
 const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>

@@ -140,7 +140,7 @@ export interface ReplicaFacts {
   /** Bytes read and applied. */
   readonly offset: number;
   readonly readOnly: boolean;
-  readonly priority: number;
+  readonly priority: number | undefined;
   /** Its own replicas, if it has any. */
   readonly replicas?: readonly ReplicaSeen[];
 }

@@ -99,12 +99,21 @@ export function nodeHandles(monitor: EngineMonitor, topology: TopologySnapshot):
 
 /** A node's view of the cluster. @throws NoRoute, NoReply, ServerError */
 export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
-  const [nodes, info] = await node.connection.batch([
-    ['CLUSTER', 'NODES'],
-    ['CLUSTER', 'INFO'],
-  ]);
-  for (const reply of [nodes, info]) if (reply instanceof ServerError) throw reply;
-  return clusterView(String(nodes), String(info));
+  return viewIn(
+    node,
+    await node.connection.batch([
+      ['CLUSTER', 'NODES'],
+      ['CLUSTER', 'INFO'],
+    ]),
+  );
+}
+
+/** The same, from the replies to CLUSTER NODES and CLUSTER INFO. @throws ServerError, Failure */
+export function viewIn({ name }: NodeHandle, replies: readonly (Reply | ServerError)[]): ClusterView {
+  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  const view = clusterView(String(replies[0]), String(replies[1]));
+  if (!view) throw new Failure(text('{0} did not tell its view of the cluster', name));
+  return view;
 }
 
 /**

@@ -63,6 +63,14 @@ export async function queryNode(
     if (server.loading) {
       return { kind: 'unreachable', since: began, reason: 'loading', cause: loadingCause(fields) };
     }
+    const replication = replicationFacts(fields);
+    if (!replication)
+      return {
+        kind: 'unreachable',
+        since: began,
+        reason: 'protocol',
+        cause: 'its reply to INFO names no role',
+      };
     const [, stats, nodes, clusterInfo] = replies;
     const cluster =
       typeof nodes === 'string' && typeof clusterInfo === 'string'
@@ -73,7 +81,7 @@ export async function queryNode(
       kind: 'data',
       ...times,
       server: { ...(await meter.measure({ ...poll, stats, cluster }, ask)), ...refusal },
-      replication: replicationFacts(fields),
+      replication,
       cluster,
       ...(kind.cluster && !cluster && { refused: 'CLUSTER' }),
     };

@@ -36,6 +36,7 @@ journey(
     await picture('2-healthy');
 
     await replica.ask('REPLICAOF', 'NO', 'ONE');
+    await dashboard.getByRole('button', { name: '1 finding' }).click();
     await dashboard
       .getByText(`redis-cli -h 127.0.0.1 -p ${replica.port} REPLICAOF`)
       .first()

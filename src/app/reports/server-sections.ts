@@ -100,6 +100,7 @@ export type NameOf = (ip: string, port: number) => string | undefined;
 /** A node's role and replication, as reported by the node itself. */
 export function replicationSection(info: ReadonlyMap<string, string>, nameOf: NameOf): Section {
   const facts = replicationFacts(info);
+  if (!facts) return { title: text('Role and replication'), parts: [note(text('unknown'))] };
   const parts = facts.role === 'master' ? masterParts(facts, nameOf) : replicaParts(facts, nameOf);
   return { title: text('Role and replication'), parts };
 }
@@ -144,7 +145,7 @@ function replicaParts(facts: ReplicaFacts, nameOf: NameOf): SectionPart[] {
       [text('Offset'), String(facts.offset)],
       [text('Replication id'), facts.replicationId],
       [text('Read only'), facts.readOnly ? text('yes') : text('no')],
-      [text('Priority'), String(facts.priority)],
+      [text('Priority'), String(facts.priority ?? '–')],
     ),
   ];
 }

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { diagnoseTopology } from '../../app/diagnose';
 import { plainFinding, plainGaps, plainTopology } from '../../app/plain-topology';
 import { reportOf, surveyTopologies } from '../../app/survey';
+import { unfinishedDiscovery } from '../../app/topologies';
 import { discoveredCapabilities } from '../../domain/capabilities';
 import { describeNode, describeShape } from '../../domain/describe';
 import { describeGaps } from '../../domain/findings/inputs';
@@ -45,6 +46,8 @@ async function ls({ app, out, operation, login }: Invocation): Promise<void> {
   if (login) out.warn(text('The password is not used: it is only sent to a topology that you name.'));
   const all = await surveyTopologies(app, operation.signal);
   for (const note of all.flatMap(({ notes }) => notes)) out.warn(note);
+  const unfinished = unfinishedDiscovery(app.sessions);
+  if (unfinished) out.warn(unfinished);
   const rows = all.map(({ topology, health }) => [
     topology.name,
     say(describeShape(topology)),

@@ -86,14 +86,16 @@ function parseAddress(field: string): {
   };
 }
 
-/** A node's view of the cluster, from CLUSTER NODES and CLUSTER INFO. */
-export function clusterView(nodes: string, infoReply: string): ClusterView {
+/** A node's view of the cluster, from CLUSTER NODES and CLUSTER INFO. Undefined if they do not tell it. */
+export function clusterView(nodes: string, infoReply: string): ClusterView | undefined {
   const info = parseInfo(infoReply);
+  if (!['cluster_state', 'cluster_slots_assigned', 'cluster_current_epoch'].every((field) => info.has(field)))
+    return undefined;
   return {
     ...parseClusterNodes(nodes),
     state: info.get('cluster_state') === 'ok' ? 'ok' : 'fail',
-    slotsAssigned: Number(info.get('cluster_slots_assigned') ?? 0),
-    currentEpoch: Number(info.get('cluster_current_epoch') ?? 0),
+    slotsAssigned: Number(info.get('cluster_slots_assigned')),
+    currentEpoch: Number(info.get('cluster_current_epoch')),
   };
 }
 
@@ -101,7 +103,7 @@ export function clusterView(nodes: string, infoReply: string): ClusterView {
  * A node's view of slot ownership as text, equal for two nodes exactly if they agree: the sorted `id:ranges` of all
  * masters with slots (the "signature" in redis-cli).
  */
-export function configSignature(view: ClusterView): string {
+export function configSignature(view: ClusterNodes): string {
   return view.peers
     .filter((p) => p.slots.length > 0)
     .map((p) => `${p.id}:${p.slots.map(([a, b]) => `${a}-${b}`).join(',')}`)

@@ -17,7 +17,13 @@ export function parseInfo(reply: string): ReadonlyMap<string, string> {
   return fields;
 }
 
-const number = (info: ReadonlyMap<string, string>, field: string) => Number(info.get(field) ?? 0) || 0;
+function given(info: ReadonlyMap<string, string>, field: string): number | undefined {
+  const value = Number.parseFloat(info.get(field) ?? '');
+  return Number.isNaN(value) ? undefined : value;
+}
+
+/** For counters and limits, which servers leave out if they do not apply. */
+const number = (info: ReadonlyMap<string, string>, field: string) => given(info, field) ?? 0;
 
 /** Facts about the server itself. */
 export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
@@ -112,9 +118,9 @@ function syncProgress(info: ReadonlyMap<string, string>): SyncProgress | undefin
   };
 }
 
-/** Facts about replication, from the node's own point of view. */
-export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts | ReplicaFacts {
-  if (info.get('role') !== 'slave') {
+/** Facts about replication, from the node's own point of view. Undefined if it tells no role, as proxies do. */
+export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts | ReplicaFacts | undefined {
+  if (info.get('role') === 'master') {
     return {
       role: 'master',
       replicationId: info.get('master_replid') ?? '',
@@ -125,6 +131,7 @@ export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts
       backlogSize: number(info, 'repl_backlog_size'),
     };
   }
+  if (info.get('role') !== 'slave' || !info.has('master_link_status')) return undefined;
   const up = info.get('master_link_status') === 'up';
   return {
     role: 'replica',
@@ -133,13 +140,13 @@ export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts
     masterHost: info.get('master_host') ?? '',
     masterPort: number(info, 'master_port'),
     link: up ? 'up' : 'down',
-    linkDownSeconds: up ? undefined : number(info, 'master_link_down_since_seconds'),
-    lastIoSeconds: up ? number(info, 'master_last_io_seconds_ago') : undefined,
+    linkDownSeconds: up ? undefined : given(info, 'master_link_down_since_seconds'),
+    lastIoSeconds: up ? given(info, 'master_last_io_seconds_ago') : undefined,
     syncInProgress: info.get('master_sync_in_progress') === '1',
     sync: syncProgress(info),
     offset: number(info, 'slave_repl_offset'),
     readOnly: info.get('slave_read_only') !== '0',
-    priority: number(info, 'slave_priority'),
+    priority: given(info, 'slave_priority'),
     ...(info.has('slave0') && { replicas: replicasSeen(info) }),
   };
 }

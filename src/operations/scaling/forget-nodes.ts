@@ -127,6 +127,7 @@ async function unlinked(
     text('waiting for {0} to disconnect the removed replicas', master.name),
     async () => {
       const facts = replicationFacts(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
+      if (!facts) return new NotYet(`${master.name} names no role`);
       const replicas = facts.role === 'master' ? facts.replicas : [];
       const linked = removed.filter((l) => replicas.some((r) => isListedAt(l, r)));
       return linked.length === 0 ? true : new NotYet(`${linked.map((l) => l.name).join(', ')}: still linked`);

@@ -1,5 +1,5 @@
 import { Failure } from '../../domain/failure';
-import { clusterView } from '../../domain/parse/cluster-nodes';
+import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { keySlot } from '../../domain/slots/key-slot';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
@@ -126,7 +126,7 @@ export class KeyRouter {
         ({ outcome }) => outcome instanceof ServerError && ['MOVED', 'ASK'].includes(outcome.code),
       );
       if (redirected.length === 0) return [];
-      const view = clusterView(String(await connection.run(['CLUSTER', 'NODES'], ANSWER_MS)), '');
+      const view = parseClusterNodes(String(await connection.run(['CLUSTER', 'NODES'], ANSWER_MS)));
       for (const request of redirected) this.#redirect(request, view);
       return redirected;
     } catch (error) {
@@ -138,7 +138,7 @@ export class KeyRouter {
   }
 
   /** Goes by node id: the address in a redirection may be any host name or published port. */
-  #redirect(request: Request, { open, peers }: ClusterView): void {
+  #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers'>): void {
     const slot = keySlot(request.command[1]);
     const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
     const id = migration?.peerId ?? peers.find(({ slots }) => covers(slots, slot))?.id;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Check, Exchange } from '../../domain/checks';
 import { errorMessage, throwIfCancelled } from '../../domain/failure';
-import { clusterView, configSignature } from '../../domain/parse/cluster-nodes';
+import { configSignature } from '../../domain/parse/cluster-nodes';
 import { parseInfo } from '../../domain/parse/info';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { keyInSlots } from '../../domain/slots/key-slot';
@@ -10,7 +10,7 @@ import { countSlots, type SlotRange } from '../../domain/slots/slot-ranges';
 import type { ClusterPeer, ClusterView } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
-import { addressForPeers, isAt, type NodeHandle } from '../node-handle';
+import { addressForPeers, isAt, type NodeHandle, viewIn } from '../node-handle';
 import { Transcript } from './transcript';
 
 /** The result of a check: its evidence, and whether it passed. */
@@ -119,8 +119,7 @@ function readViews(
   return Promise.all(
     nodes.map(async (m) => {
       const replies = await transcript.batch(m, [CLUSTER_NODES, CLUSTER_INFO], [quoted]);
-      for (const reply of replies) if (reply instanceof ServerError) throw reply;
-      return { m, view: clusterView(String(replies[0]), String(replies[1])) };
+      return { m, view: viewIn(m, replies) };
     }),
   );
 }

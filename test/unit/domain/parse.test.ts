@@ -48,10 +48,10 @@ describe('CLUSTER NODES', () => {
       'cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_current_epoch:7\r\n',
     );
     expect(view).toMatchObject({ state: 'ok', slotsAssigned: 16384, currentEpoch: 7 });
-    const reordered = clusterView(reply.split('\n').reverse().join('\n'), '');
-    expect(configSignature(reordered)).toBe(configSignature(view));
-    const moved = clusterView(reply.replace('0-5459', '0-5458'), '');
-    expect(configSignature(moved)).not.toBe(configSignature(view));
+    const reordered = parseClusterNodes(reply.split('\n').reverse().join('\n'));
+    expect(configSignature(reordered)).toBe(configSignature(parseClusterNodes(reply)));
+    const moved = parseClusterNodes(reply.replace('0-5459', '0-5458'));
+    expect(configSignature(moved)).not.toBe(configSignature(parseClusterNodes(reply)));
   });
 });
 
@@ -170,4 +170,13 @@ test('a line of CLUSTER NODES that differs in its times alone is the same peer, 
   ]);
   expect(again?.open).toEqual([{ slot: 9, kind: 'migrating', peerId: 'b'.repeat(40) }]);
   expect(parseClusterNodes('vars currentEpoch 12 lastVoteEpoch 0').peers).toEqual([]);
+});
+
+test('what a reply lacks is undefined, and not a master, a failed cluster or priority 0', () => {
+  expect(replicationFacts(parseInfo('redis_version:7.0.0'))).toBeUndefined();
+  expect(replicationFacts(parseInfo('role:slave\nmaster_link_status:up'))).toHaveProperty(
+    'priority',
+    undefined,
+  );
+  expect(clusterView('a 10.0.0.2:6379@16379 myself,master - 0 0 1 connected 0-16383', '')).toBeUndefined();
 });

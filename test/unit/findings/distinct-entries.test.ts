@@ -9,9 +9,12 @@ function member(me: string, lost?: string): ClusterMember {
     const flags = id === me ? 'myself,master' : 'master';
     return `${id} 10.0.0.${i}:7000@17000 ${flags} - 0 0 ${i} ${id === lost ? 'disconnected' : 'connected'}`;
   });
-  const view = clusterView(lines.join('\n'), '');
-  const self = view.peers.find(({ id }) => id === me);
-  if (!self) throw new Error(`no node ${me}`);
+  const view = clusterView(
+    lines.join('\n'),
+    'cluster_state:ok\ncluster_slots_assigned:0\ncluster_current_epoch:0',
+  );
+  const self = view?.peers.find(({ id }) => id === me);
+  if (!view || !self) throw new Error(`no node ${me}`);
   return { node: observed(0, { kind: 'pending' }), view, self };
 }
 

@@ -1,3 +1,4 @@
+import { REWRITE } from './failover/failover-plan';
 import { backupNotice } from './failover/histories';
 import type { Finding } from './findings/rule';
 import { configWord, shellWord } from './quoting';
@@ -26,10 +27,10 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
     'slots' in remedy.repair &&
     topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
   // Half of a repair can do harm.
-  if (plan && !isGuess && steps.every((lines) => lines !== undefined))
+  if (plan && !isGuess && !needsComparison(plan) && steps.every((lines) => lines !== undefined))
     return {
       ...rest,
-      remedy: advise(joinTexts([said, ...warningsOf(plan, topology)], '. ') ?? said),
+      remedy: advise(joinTexts([said, ...plan.givesUp.map(withoutBackup)], '. ') ?? said),
       commands: steps.flat(),
     };
   const next =
@@ -39,16 +40,16 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
   return { ...rest, remedy: advise(joinTexts([said, ...next], '. ') ?? said) };
 }
 
-/** Nobody makes the backup that the plan announces. */
-function warningsOf({ givesUp, overwrites = [] }: RepairPlan, { nodes }: TopologySnapshot): Text[] {
-  const names = nodes.filter(({ id }) => overwrites.some(({ node }) => node === id)).map(({ name }) => name);
-  const [notice] = backupNotice(names);
-  return givesUp.map((said) =>
-    said.key === notice?.key
-      ? text('This overwrites the data of {0}: save a copy first', names.join(', '))
-      : said,
-  );
-}
+/** A plan's promise to compare and back up data, which commands cannot keep. */
+const isBackupNotice = ({ key }: Text): boolean => key === backupNotice([''])[0]?.key;
+
+const withoutBackup = (said: Text): Text =>
+  isBackupNotice(said) ? text('This overwrites the data of {0}: save a copy first', ...said.args) : said;
+
+/** Whether only comparing the keys would show that the right copy survives. */
+const needsComparison = ({ overwrites = [], steps, givesUp }: RepairPlan): boolean =>
+  overwrites.some(({ needsConsent }) => needsConsent) ||
+  (steps.some(({ kind }) => kind === 'takeOver') && givesUp.some(isBackupNotice));
 
 const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>
   new Map(
@@ -73,7 +74,10 @@ function linesOf(
   }
   if (step.kind !== 'command') return undefined;
   const hasPassword = nodes.some(({ evidence }) => evidence?.access && evidence.access.unnamed !== 'open');
-  const commands = [...step.commands, ...((hasPassword && step.withPassword) || [])];
+  // CONFIG REWRITE would make every temporary setting permanent.
+  const commands = [...step.commands, ...((hasPassword && step.withPassword) || [])].filter(
+    (command) => command !== REWRITE,
+  );
   // A transaction needs one connection.
   const lines = commands.some(([name]) => name === 'MULTI')
     ? [

@@ -138,7 +138,7 @@ export class KeyRouter {
   }
 
   /** Goes by node id: the address in a redirection may be any host name or published port. */
-  #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers'>): void {
+  #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers' | 'open'>): void {
     const slot = keySlot(request.command[1]);
     const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
     const id = migration?.peerId ?? peers.find(({ slots }) => covers(slots, slot))?.id;

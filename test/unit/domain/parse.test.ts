@@ -95,7 +95,9 @@ describe('INFO', () => {
     ['total_bytes:0\r\nmaster_sync_read_bytes:512', { readBytes: 512, totalBytes: 'streamed' }],
     ['total_bytes:19839853\r\nmaster_sync_read_bytes:7651328', { readBytes: 7651328, totalBytes: 19839853 }],
   ])('a replica that copies: %s', (fields, sync) => {
-    const info = parseInfo(`role:slave\r\nmaster_sync_in_progress:1\r\nmaster_sync_${fields}\r\n`);
+    const info = parseInfo(
+      `role:slave\nmaster_link_status:down\r\nmaster_sync_in_progress:1\r\nmaster_sync_${fields}\r\n`,
+    );
     expect(replicationFacts(info)).toMatchObject({ syncInProgress: true, sync });
   });
   test('the history that was gone on from, if there is one', () => {

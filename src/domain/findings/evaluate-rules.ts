@@ -35,6 +35,7 @@ import {
   blockedCommands,
   failoverDisabled,
   failoverLogin,
+  failoverWrites,
   noReplica,
   tooFewMasters,
 } from './failover-readiness';
@@ -206,7 +207,15 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     unlimitedMemory,
     writableReplica,
   ],
-  failover: [blockedCommands, failoverLogin, failoverDisabled, noReplica, tooFewMasters, settingsDiffer],
+  failover: [
+    blockedCommands,
+    failoverLogin,
+    failoverWrites,
+    failoverDisabled,
+    noReplica,
+    tooFewMasters,
+    settingsDiffer,
+  ],
 };
 
 export const ALL_RULES = Object.values(RULES).flat();

@@ -3,8 +3,9 @@ import { advise, repairWith } from '../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { containerOf } from '../topology';
+import { boundAddresses, setting, settingLine } from './links/ends';
 import { type EvidenceLine, evidenceLine, groupBy, idsOf, type Match, type Rule, someNames } from './rule';
-import { symptomsOfAbsence } from './symptoms';
+import { symptomsOfAbsence, symptomsOfRefusal } from './symptoms';
 
 type Meaning = Omit<KnownMessage, 'pattern'>;
 
@@ -156,6 +157,8 @@ export const notListening: Rule = {
   settleMs: 3000,
   find: (snapshot) =>
     snapshot.nodes.flatMap((node) => {
+      const closed = closedBySettings(node, snapshot);
+      if (closed) return closed;
       const last = node.evidence?.log?.at(-1);
       const line = node.evidence?.fatalLine ?? (last?.at === undefined ? last?.message : undefined);
       if (line === undefined || !isNotListening(node.answer) || isRestarting(node)) return [];
@@ -171,3 +174,35 @@ export const notListening: Rule = {
       };
     }),
 };
+
+/** A server that runs, but has no IPv4 listener. */
+function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Match | undefined {
+  if (!isNotListening(node.answer) || node.evidence?.fatalLine !== undefined) return undefined;
+  const bound = boundAddresses(node);
+  const hasNoPort = node.evidence?.settings?.port === '0' && !setting(node, 'tls-port');
+  if (!hasNoPort && (bound.length === 0 || !bound.every((address) => address.includes(':'))))
+    return undefined;
+  return {
+    about: node.id,
+    what: hasNoPort
+      ? text('{0} has “port 0” and no tls-port', node.name)
+      : text('{0} does not listen on {1} (bind {2})', node.name, 'IPv4', bound.join(' ')),
+    why: text('Clients and other nodes cannot connect to its address.'),
+    nodes: [node.id],
+    evidence: [settingLine(node, hasNoPort ? 'port' : 'bind')],
+    remedy: advise(
+      hasNoPort
+        ? text('Set port or tls-port, and restart it.')
+        : text(
+            'Add {0} to the bind line of {1}, and restart it.',
+            node.container?.ip ?? '127.0.0.1',
+            node.name,
+          ),
+    ),
+    explains: [
+      ...symptomsOfAbsence([node], snapshot),
+      ...symptomsOfRefusal([node], snapshot),
+      { rules: ['deaf-bus'], on: [node.id] },
+    ],
+  };
+}

@@ -7,7 +7,16 @@ import { membersIn } from './cluster-views';
 import { loginMismatch } from './links/handshake';
 import { LINK_INPUTS } from './links/link';
 import { brokenLinks } from './replication-links';
-import { evidenceLine, idsOf, type Match, observation, type Rule, shardsIn, someNames } from './rule';
+import {
+  evidenceLine,
+  idsOf,
+  type Match,
+  observation,
+  type Rule,
+  saidOnce,
+  shardsIn,
+  someNames,
+} from './rule';
 import { opinionsIn } from './sentinel-views';
 import { SENTINELS_WITHOUT_MASTER } from './symptoms';
 
@@ -211,6 +220,39 @@ function blockedMatch(about: 'renamed' | 'denied', blocked: readonly Blocked[]):
     },
   ];
 }
+
+export const failoverWrites: Rule = {
+  id: 'failover-writes',
+  needs: ['config', 'everyNode'],
+  summary: 'After a failover, the new master would have too few replicas to accept writes',
+  severities: ['warning'],
+  repairs: [],
+  afterMs: 10_000,
+  find: (snapshot) => {
+    // Whoever sets this for a topology that is created here wants to see its effect.
+    if (snapshot.shape === 'replication' || snapshot.origin === 'created') return [];
+    const demanding = shardsIn(snapshot).flatMap(({ master, replicas }) =>
+      master
+        ? replicas.filter((node) => {
+            const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
+            return mayBeMaster(node) && minReplicasMaxLag > 0 && minReplicasToWrite >= replicas.length;
+          })
+        : [],
+    );
+    return saidOnce(demanding, (nodes) => ({
+      about: idsOf(nodes).join(' '),
+      what: text('After a failover, {0} would reject writes for lack of replicas', someNames(nodes)),
+      why: text('Until the old master is back, the new one has one replica fewer.'),
+      nodes: idsOf(nodes),
+      evidence: nodes
+        .slice(0, 6)
+        .map((node) =>
+          evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
+        ),
+      remedy: advise(text('Add a replica, or lower min-replicas-to-write.')),
+    }));
+  },
+};
 
 export const noReplica: Rule = {
   id: 'no-replica',

@@ -17,6 +17,7 @@ export type RuleId =
   | 'exited'
   | 'failover-disabled'
   | 'failover-login'
+  | 'failover-writes'
   | 'foreign-certificate'
   | 'forgetful-master'
   | 'ghost-failover'

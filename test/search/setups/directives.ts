@@ -43,7 +43,7 @@ export function wiringOf(setup: Setup): Directive[] {
       bind: ['::1', ...inNetwork('127.0.0.1', '127.0.0.1 -::1', '::', '0.0.0.0', `${subnet}.99`)],
       'bind-source-addr': inNetwork('127.0.0.1', `${subnet}.99`),
       'protected-mode': ['yes'],
-      port: [port, '0'],
+      port: [port, ...inNetwork('0')],
       requirepass: passwords,
       'user default': ['off', 'on nopass ~* +@all resetchannels'],
       maxclients: ['3'],

@@ -91,6 +91,7 @@ const SETTING_NAMES = [
   'daemonize',
   'databases',
   'dir',
+  'include',
   'logfile',
   'maxclients',
   'maxmemory',
@@ -114,6 +115,7 @@ const SETTING_NAMES = [
   'tls-port',
   'tls-protocols',
   'tls-replication',
+  'user',
   'user default',
 ] as const;
 
@@ -130,6 +132,7 @@ export function settingsIn(directives: Iterable<readonly string[]>): Settings {
     const name = SETTING_NAMES.find((known) => known === written);
     // The other rules of a user include its passwords.
     if (name === 'user default') settings[name] = words.findLast((w) => w === 'on' || w === 'off') ?? '';
+    else if (words[0] === 'user') settings.user = words[1] ?? '';
     else if (name) settings[name] = words.slice(length).join(' ');
   }
   return settings;

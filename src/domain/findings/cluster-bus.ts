@@ -165,7 +165,10 @@ export const deafBus: Rule = {
         };
       return {
         ...match,
-        remedy: sharedRemedy(mismatch, unreached),
+        remedy: sharedRemedy(
+          mismatch,
+          unreached.map((other) => other.mismatch),
+        ),
         explains: [
           ...DISCONNECTED,
           NOT_JOINED,

@@ -50,6 +50,7 @@ import {
   loading,
   loopbackOnly,
   noHostname,
+  noUser,
   protectedMode,
   tooManyClients,
 } from './refused-connections';
@@ -127,6 +128,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
   clients: [
     loopbackOnly,
     protectedMode,
+    noUser,
     tooManyClients,
     busyScript,
     loading,

@@ -4,8 +4,9 @@ import { advise } from '../repair/repair';
 import type { NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 import { networksOf } from './containers';
+import { setting, settingLine } from './links/ends';
 import { isProtected } from './links/handshake';
-import { type EvidenceLine, evidenceLine, idsOf, observation, type Rule, someNames } from './rule';
+import { type EvidenceLine, evidenceLine, idsOf, observation, type Rule, saidOnce, someNames } from './rule';
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from './symptoms';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
@@ -181,6 +182,32 @@ export const protectedMode: Rule = {
       },
     ];
   },
+};
+
+const hasNoUser = (node: NodeSnapshot): boolean =>
+  node.answer.kind === 'unreachable' &&
+  node.answer.reason === 'auth' &&
+  setting(node, 'user default') === 'off' &&
+  !(['user', 'aclfile', 'include'] as const).some((name) => setting(node, name));
+
+export const noUser: Rule = {
+  id: 'no-user',
+  needs: ['container'],
+  uses: ['config'],
+  summary: 'A server’s configuration lets nobody log in',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    saidOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
+      about: idsOf(nodes).join(' '),
+      what: text('The configuration of {0} has “user default off” and no other user', someNames(nodes)),
+      why: text('No client, replica or sentinel can log in.'),
+      nodes: idsOf(nodes),
+      evidence: nodes.slice(0, 3).flatMap((node) => [settingLine(node, 'user default'), ...replyOf(node)]),
+      remedy: advise(text('Add a user or remove that line, and restart the container.')),
+      explains: [...symptomsOfAbsence(nodes, snapshot), ...symptomsOfRefusal(nodes, snapshot)],
+    })),
 };
 
 export const noHostname: Rule = {

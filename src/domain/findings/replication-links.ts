@@ -14,13 +14,14 @@ import { isRunning } from './links/unreached';
 import {
   type EvidenceLine,
   evidenceLine,
+  idsOf,
   linkFields,
   observation,
   type ReplicaNode,
   type Rule,
   replicasIn,
 } from './rule';
-import { symptomsOfLostReplica } from './symptoms';
+import { replicasOf, symptomsOfLostReplica } from './symptoms';
 
 type LinkCause =
   | 'itself'
@@ -92,7 +93,14 @@ function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): L
   if (master && isInRing(node, snapshot)) return 'ring';
   if (master?.answer.kind === 'sentinel') return 'wrongPort';
   if (mismatch) return CAUSES[mismatch.aspect] ?? 'syncFails';
-  if (master && master.answer.kind !== 'data') return 'masterAway';
+  // An address without a container that has never answered is more likely a mistake than a master that is away.
+  const isUnknown =
+    !master ||
+    (node.container &&
+      !master.container &&
+      facts.linkDownSeconds === -1 &&
+      !isMasterElsewhere(master, snapshot));
+  if (!isUnknown && master.answer.kind !== 'data') return 'masterAway';
   if (!master && meantMaster(link, snapshot)) return 'wrongPort';
   // The settings agree, or could not be read.
   const { linkError = '' } = node.evidence ?? {};
@@ -100,7 +108,7 @@ function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): L
   if (/NOAUTH/.test(linkError)) return 'noPassword';
   if (/-DENIED|protected mode/.test(linkError)) return 'protectedMode';
   if (loggedObstacle(node)) return 'syncFails';
-  return master ? 'unexplained' : 'refused';
+  return isUnknown ? 'refused' : 'unexplained';
 }
 
 function loggedObstacle({ evidence }: NodeSnapshot): KnownMessage | undefined {
@@ -175,6 +183,8 @@ function linkRule(cause: LinkCause, { what, why, remedy, ...rule }: LinkRule): R
           remedy: remedy(link, onlyMaster(snapshot)),
           explains: [
             ...symptomsOfLostReplica(link.node, snapshot),
+            // A replica without a link refuses its own replicas (NOMASTERLINK).
+            { rules: ['link-unexplained'], on: idsOf(replicasOf([link.node], snapshot)) },
             // It is running, and keeps us out as well.
             ...(link.mismatch && link.master && isRunning(link.master) && !observedRole(link.master)
               ? [{ rules: ['no-master'] as const }]

@@ -52,6 +52,7 @@ export type RuleId =
   | 'no-master'
   | 'no-quorum'
   | 'no-replica'
+  | 'no-user'
   | 'no-volume'
   | 'not-listening'
   | 'odd-times'

@@ -55,8 +55,13 @@ export class Product {
   }
 
   async repair(): Promise<{ readonly isResolved: boolean; readonly said: string }> {
-    const { code, result } = await this.#run<{ summary?: string }>('repair', ...this.#topology(), '--yes');
-    return { isResolved: code === 0, said: result.summary ?? JSON.stringify(result) };
+    type Result = { summary?: string; remaining?: Finding[]; unchecked?: string[] };
+    const { code, result } = await this.#run<Result>('repair', ...this.#topology(), '--yes');
+    const { summary = JSON.stringify(result), remaining = [], unchecked = [] } = result;
+    return {
+      isResolved: code === 0,
+      said: [summary, ...remaining.map(({ what }) => what), ...unchecked].join('\n    '),
+    };
   }
 
   /** Removes the backups that repairs have made. */

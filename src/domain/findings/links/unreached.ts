@@ -1,4 +1,4 @@
-import { repairWith } from '../../repair/repair';
+import { type Remedy, type Repair, repairWith } from '../../repair/repair';
 import type { NodeSnapshot, TopologySnapshot } from '../../snapshot';
 import { text } from '../../text';
 import { type EvidenceLine, groupBy, type Match, someNames } from '../rule';
@@ -34,7 +34,9 @@ export function unreachedNodes(down: readonly DownLink[], snapshot: TopologySnap
       const mismatches = all.map((link) => checkLink(link, snapshot));
       const mismatch = mismatches.find(Boolean);
       const links = all.filter((_, i) => mismatches[i]?.aspect === mismatch?.aspect);
-      return mismatch || 'server' in to.answer ? [{ to, links, mismatch }] : [];
+      return mismatch || 'server' in to.answer
+        ? [{ to, links, mismatch: mismatch && { ...mismatch, remedy: sharedRemedy(mismatch, mismatches) } }]
+        : [];
     })
     .sort((a, b) => weight(b) - weight(a));
 }
@@ -57,13 +59,15 @@ export function describeUnreached({
   };
 }
 
-/** The remedy of a mismatch, for all the nodes that need the same setting. */
-export function sharedRemedy({ remedy }: Mismatch, all: readonly Unreached[]): Match['remedy'] {
-  if (remedy.kind !== 'action' || remedy.repair.kind !== 'setConfig') return remedy;
-  const wanted = JSON.stringify(remedy.repair.settings);
-  const nodes = all.flatMap(({ mismatch }) => {
-    const other = mismatch?.remedy.kind === 'action' ? mismatch.remedy.repair : undefined;
-    return other?.kind === 'setConfig' && JSON.stringify(other.settings) === wanted ? other.nodes : [];
+/** The remedy of a mismatch, for all the nodes that need the same repair. */
+export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): Remedy {
+  if (remedy.kind !== 'action' || !('nodes' in remedy.repair)) return remedy;
+  const withoutNodes = (repair: Repair): string => JSON.stringify({ ...repair, nodes: [] });
+  const nodes = all.flatMap((one) => {
+    const other = one?.remedy.kind === 'action' ? one.remedy.repair : undefined;
+    return other && 'nodes' in other && withoutNodes(other) === withoutNodes(remedy.repair)
+      ? other.nodes
+      : [];
   });
-  return repairWith({ ...remedy.repair, nodes });
+  return repairWith({ ...remedy.repair, nodes: [...new Set(nodes)] });
 }

@@ -66,6 +66,25 @@ test('a master that listens on another of its networks', async () => {
   await expectCause('sync-fails', `does not listen on their common network (bind ${bind})`);
 });
 
+test('cluster nodes that announce a bus port on which nothing listens', async () => {
+  for (const name of ['master', 'second', 'third'])
+    await service(name, `${SERVER} --cluster-enabled yes --cluster-announce-bus-port 7001`);
+  await expectCause('deaf-bus', ':7001 (cluster-announce-bus-port)');
+  await watch.expect(hand.of('master').id, ['deaf-bus']);
+});
+
+test('a sentinel that renames a command, and one with a password of its own', async () => {
+  await service('master', SERVER);
+  const monitor = `monitor main ${await hand.ip('master')} 6379 1`;
+  await sentinel('s1', monitor, 'down-after-milliseconds main 2000', 'rename-command main SLAVEOF FOLLOW');
+  await expectCause('blocked-commands', 'SLAVEOF is renamed for s1, but not on master');
+  await service(
+    's2',
+    `echo 'sentinel ${monitor}' >/data/s.conf; exec redis-sentinel /data/s.conf --requirepass own`,
+  );
+  await expectCause('sentinel-cannot-reach', 's1 cannot reach s2: it requires a login');
+});
+
 test('a master that a client made a replica', async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379`);

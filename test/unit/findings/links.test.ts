@@ -135,3 +135,32 @@ test('a missing password is also named while the replica tries again', () => {
 test('of a user’s line, only whether it is on becomes evidence', () => {
   expect(settingsIn([['user', 'default', 'off', '>secret']])).toEqual({ 'user default': 'off' });
 });
+
+test.each<['auth' | 'refused', Settings, string[]]>([
+  ['refused', { port: '0' }, ['not-listening: n2 has “port 0” and no tls-port']],
+  ['refused', { bind: '::1' }, ['not-listening: n2 does not listen on IPv4 (bind ::1)']],
+  [
+    'auth',
+    { 'user default': 'off' },
+    ['no-user: The configuration of n2 has “user default off” and no other user'],
+  ],
+  ['auth', { 'user default': 'off', user: 'admin' }, []],
+])('a server that keeps us out (%s) is judged by its file: %o', (reason, settings, expected) => {
+  const t = changed(replication(), { n2: answering({ kind: 'unreachable', since: 1, cause: '', reason }) });
+  expect(alarms(set(t, (n) => (n.name === 'n2' ? settings : {})))).toEqual(expected);
+});
+
+test('in a chain, only the first broken link is a cause', () => {
+  const t = changed(replication(), {
+    n1: answering(replicaWith(0, { link: 'down', masterPort: 7000 })),
+    n2: answering(replicaWith(1, { link: 'down' })),
+  });
+  expect(alarms(t)).toEqual([expect.stringContaining('link-wrong-port: n1')]);
+});
+
+test('a replica must not require more replicas than a failover leaves', () => {
+  const requiring = (minReplicasToWrite: number) =>
+    alarms({ ...changed(watched(), { n1: withConfig({ minReplicasToWrite }) }), origin: 'discovered' });
+  expect(requiring(1)).toEqual([]);
+  expect(requiring(2)).toEqual([expect.stringContaining('failover-writes: After a failover, n1')]);
+});

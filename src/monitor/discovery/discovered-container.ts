@@ -187,6 +187,7 @@ export class DiscoveredServer {
       aliases: startup?.aliases ?? [],
       otherPort: startup?.several ? undefined : startup?.otherPort,
       tls: this.tls,
+      isOnlyServer: startup?.several === false,
       ours: false,
       asleep,
       hadAddresses,

@@ -8,6 +8,7 @@ import {
   hasLostAddress,
   intendedMaster,
   intendedPeers,
+  isFormerPort,
   isNamedReplica,
   only,
   projectMaster,
@@ -177,7 +178,8 @@ class Grouping {
     const clusterOf = (server: ServerRecord) => this.#unions.root(keyOf(server));
     const pairs = data
       .filter((node) => node.told || !this.#spokenOf.has(node))
-      .flatMap((node) => intendedPeers(node, data, clusterOf).map((peer) => ({ node, peer })));
+      .flatMap((node) => intendedPeers(node, data, clusterOf).map((peer) => ({ node, peer })))
+      .filter(({ peer }) => !peer.locked || !this.#spokenOf.has(peer));
     for (const { node, peer } of pairs) {
       this.#unions.join(keyOf(node), keyOf(peer));
       this.#spokenOf.add(node);
@@ -212,7 +214,7 @@ class Grouping {
       // A loopback address refers to a different place in each container.
       const whose = isLocalhost(reference.ip) && !from.row.hostNetwork ? from.row.facts.id : '';
       const key = `missing ${addressOf(reference)} ${whose}`;
-      this.#missing.set(key, { ...reference, kind: 'data' });
+      if (!isFormerPort(reference, this.servers)) this.#missing.set(key, { ...reference, kind: 'data' });
       return key;
     }
     this.#note(server, reference);

@@ -120,7 +120,8 @@ export function intendedPeers(
 function isUnjoined(server: ServerRecord): boolean {
   const { kind, told, ours } = server;
   if (kind !== 'cluster' || ours) return false;
-  if (told?.kind !== 'data') return hasCrashed(server);
+  if (told?.kind !== 'data')
+    return hasCrashed(server) || (server.locked === true && projectOf(server.row) !== undefined);
   const slots = told.cluster?.slotsAssigned ?? 0;
   return slots === 0 || (slots < SLOT_COUNT && peerReferences(told).length === 0);
 }
@@ -166,6 +167,15 @@ function sharesHistory({ told: master }: ServerRecord, { told: replica }: Server
   const { replicationId, former } = master.replication;
   return [replicationId, former?.id].includes(replica.replication.replicationId);
 }
+
+/** Whether a sentinel only remembers the port on which a replica used to listen. */
+export const isFormerPort = (
+  { kind, gone, ip, port }: PeerReference,
+  servers: readonly ServerRecord[],
+): boolean =>
+  kind === 'replica' &&
+  gone === true &&
+  servers.some((s) => s.isOnlyServer && s.told?.kind === 'data' && hasAddress(s, ip) && !listensOn(s, port));
 
 /** Whether two masters have neither their Compose project nor any replication history in common. */
 export function areStrangers(a: ServerRecord, b: ServerRecord): boolean {

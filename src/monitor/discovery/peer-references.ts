@@ -121,6 +121,8 @@ export interface ServerRecord {
    * group.
    */
   readonly asleep?: boolean;
+  /** Whether its container's command starts no other server. */
+  readonly isOnlyServer?: boolean;
   /** It has never let us in, so its kind is only a guess. */
   readonly locked?: boolean;
   /** For a container that has stopped: the addresses that it had. The engine no longer lists them. */

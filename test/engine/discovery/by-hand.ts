@@ -180,7 +180,7 @@ export class ByHand {
             ? answer.reason
             : container?.state === 'running'
               ? answer.kind
-              : container?.state;
+              : (container?.state ?? 'absent');
       return `${name.replace(`${this.prefix}-`, '')} ${state}`;
     });
   }

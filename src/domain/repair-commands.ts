@@ -17,6 +17,9 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
   const { withheld: _, remedy, ...rest } = finding;
   if (remedy.kind === 'advice') return { ...rest, remedy };
   const said = repairText(remedy.repair, topology.nodes);
+  // Sentinels would undo a change of roles that goes behind their backs.
+  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(remedy.repair.kind))
+    return { ...rest, remedy: advise(said) };
   const planned = planRepair(remedy.repair, topology, keyCounts(topology));
   const plan =
     planned.kind === 'choose' ? planned.ways.find(({ name }) => name === planned.preferred)?.plan : planned;

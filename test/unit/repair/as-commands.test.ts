@@ -5,7 +5,13 @@ import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { replication, replicaWith } from '../findings/broken';
 
 function orphan(replicationId: string, offset: number): Answer {
-  const answer = replicaWith(0, { link: 'down', linkDownSeconds: 9, replicationId, offset });
+  const answer = replicaWith(0, {
+    link: 'down',
+    linkDownSeconds: 9,
+    lastIoSeconds: undefined,
+    replicationId,
+    offset,
+  });
   return answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 5 } } : answer;
 }
 

@@ -48,7 +48,7 @@ export async function startTemporaryServer(
   const { name, setup, command, waitingFor, fill, login, failure, ...held } = options;
   // The shell turns into the server; a process beside it stops the server when the input closes.
   const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
-  for (let portsLeft = 5; ; portsLeft--) {
+  for (let portsLeft = 30; ; portsLeft--) {
     const port = randomInt(10_000, 22_000);
     const helper = await holdContainer(engine, { ...held, script }, (id) => fill(id, port), signal);
     const container = { id: helper.id, ip: undefined, publishedPort: undefined };

@@ -80,7 +80,8 @@ describe('redis-cli in a terminal', function () {
     const clients = async () =>
       String(await (await api.monitor.connectionTo(node.id)).run(['CLIENT', 'LIST']));
     await Promise.all([open({ line: 'SUBSCRIBE news' }), open()]);
-    await eventually('it has a name', async () => (await connectedPrograms(api.monitor, [node])).length > 0);
+    await eventually('it has a name', async () => (await clients()).includes(TERMINAL_NAME));
+    await eventually('it is listed', async () => (await connectedPrograms(api.monitor, [node])).length > 0);
     assert.deepEqual((await connectedPrograms(api.monitor, [node])).map(programName), [
       text('your terminal'),
     ]);

@@ -36,7 +36,10 @@ journey(
   'no-replica',
   async ({ workbench, ground, picture }) => {
     const { name } = await ground.make('replication', { replicas: 0 });
+    await seeRow(workbench, name, 'healthy');
     await workbench.chooseFromMenu(rowOf(workbench, name), 'Failover…');
+    await workbench.notification(name).waitFor();
+    await picture('0-offer');
     await workbench.answerNotification(`${name} has no replica to fail over to.`, 'Add Replica…');
     await workbench.dialog(`Add ${name}-`).waitFor();
     await picture('1-question');

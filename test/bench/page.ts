@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
+import { SHOWN_ENTRIES } from '../../src/domain/console/entry';
 import { parseClusterNodes } from '../../src/domain/parse/cluster-nodes';
 import type { ClusterPeer } from '../../src/domain/snapshot';
 import type { PageSnapshot, ToPage } from '../../src/protocol';
@@ -53,6 +54,9 @@ export async function run(say: Say): Promise<BenchResult> {
       rows.push(row(`update, ${what}`, script, 'ms of script', update, runs));
       say(`${what}: painted and updated`);
     }
+    rows.push(
+      row('update, 6 nodes, console full', await updatingConsole(pages), 'ms of script', 4, UPDATES.many),
+    );
     const { heapKb } = await withPage(pages, cluster(), ({ page }) => growth(page, cluster()));
     rows.push(row('heap grown in 30 min at 1 Hz, 6 nodes', heapKb, 'KB', 512, HALF_AN_HOUR));
   } finally {
@@ -115,6 +119,20 @@ async function firstPaint(pages: Pages, snapshot: PageSnapshot): Promise<number>
 
 const updating = (pages: Pages, snapshot: PageSnapshot, runs: number): Promise<number> =>
   withPage(pages, snapshot, async ({ page }) => median(await costs(page, secondsOf(snapshot, runs))));
+
+const updatingConsole = (pages: Pages): Promise<number> =>
+  withPage(pages, cluster(), async ({ page, send }) => {
+    const reply = Array.from({ length: 20 }, (_, i) => `${i + 1}) "user:${i}"`);
+    const entry = { revision: 0, by: 'user', node: 'orders-7000', line: 'KEYS *', state: 'done', reply };
+    const entries = Array.from({ length: SHOWN_ENTRIES }, (_, at) => ({ ...entry, id: `${at}`, at }));
+    await page.getByRole('button', { name: 'Console' }).click();
+    await send({ kind: 'console', modes: {}, entries });
+    await page
+      .locator('.console-log li')
+      .nth(SHOWN_ENTRIES - 1)
+      .waitFor();
+    return median(await costs(page, secondsOf(cluster(), UPDATES.many)));
+  });
 
 /** The share of a core that the page's process uses while a healthy topology is watched, in percent. */
 async function watching(page: Page, messages: readonly ToPage[]): Promise<number> {

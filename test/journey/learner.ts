@@ -102,10 +102,18 @@ export class Learner {
     await this.me.picture('finished');
   }
 
-  /** Accepts the proposed file. @returns its content */
-  async saveReport(): Promise<string> {
+  /** Unticks whatever else is on the engine, and accepts the proposed file. @returns its content */
+  async saveReport(...others: Learner[]): Promise<string> {
     const { workbench, editor } = this.me;
     const file = `${this.name}-report.md`;
+    const rows = workbench.quickInput.widget.locator('.monaco-list-row');
+    await rows.first().waitFor();
+    if ((await rows.filter({ hasText: `${this.name} · ` }).count()) > 0) {
+      const ours = new RegExp([this, ...others].map(({ name }) => `${name} · `).join('|'));
+      for (const row of await rows.filter({ hasNotText: ours }).all())
+        await row.getByRole('checkbox').uncheck();
+      await workbench.quickInput.input.press('Enter');
+    }
     await expect.poll(() => workbench.quickInput.input.inputValue(), { timeout: 30_000 }).toContain(file);
     await workbench.quickInput.accept();
     await workbench.page.getByRole('tab', { name: file }).waitFor();

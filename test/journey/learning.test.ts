@@ -38,8 +38,7 @@ journey(
     await learner.findDashboard();
     await learner.part('button', 'Save Report…').click();
     await workbench.quickInput.row(`${next.name} · 1/6`).waitFor();
-    await workbench.quickInput.accept();
-    const report = await learner.saveReport();
+    const report = await learner.saveReport(next);
     expect(report).toContain(`${learner.node(0).name}> SET course redis\n    OK`);
     expect(report).toMatch(/## Replication.*second replica \(with Do It for Me\).*## Sentinel.*is not done/s);
   },

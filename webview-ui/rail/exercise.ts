@@ -69,10 +69,16 @@ export function exerciseRail(scene: Scene): readonly VNode[] {
 
 let shownStep: number | undefined;
 
-/** The rail may have been scrolled down to the commands of the step before. */
+/** Beside the console, the rail may be too low for all steps. */
 function showNewStep(list: Element, step: number): void {
-  if (step !== shownStep) list.closest('.rail')?.scrollTo(0, 0);
+  if (step === shownStep) return;
   shownStep = step;
+  // A new list is not in the document yet.
+  requestAnimationFrame(() => {
+    const rail = list.closest('.typing .rail');
+    rail?.scrollTo(0, 0);
+    rail?.querySelector('.exercise [aria-current], .then')?.scrollIntoView({ block: 'nearest' });
+  });
 }
 
 /** @param ahead 0 for the current step, negative for those that are done */

@@ -143,13 +143,14 @@ function stepParts(
 
 function entryLines(entry: ConsoleEntry, appendix: ConsoleEntry[]): Cell[] {
   const { reply, note, state } = entry;
+  const hasEscapes = reply.some((line) => line.includes('\\x'));
   const isLong = reply.length > SHORT.lines || reply.join('').length > SHORT.characters;
   return [
     commandOf(entry),
     ...(isLong
       ? [remark(text('The reply is in the appendix: {0}', `A${appendix.push(entry)}`))]
       : replyOf(entry)),
-    ...(note && (note.tone === 'warning' || state === 'failed') ? [remark(note.what)] : []),
+    ...(note && (note.tone === 'warning' || state === 'failed' || hasEscapes) ? [remark(note.what)] : []),
   ];
 }
 

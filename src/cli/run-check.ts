@@ -91,6 +91,9 @@ async function conclude(
   out.result({ ...result, verdict, summary, programExitCode: code, next }, [
     '',
     `${sign} ${summary}`,
+    ...(verdict === 'failed'
+      ? ['  If your code handles a finding already, list it in a file for --accept.']
+      : []),
     ...sectionLines(document),
   ]);
   return code || (verdict === 'failed' ? FAILED : OK);

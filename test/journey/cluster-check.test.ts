@@ -15,6 +15,7 @@ journey(
 
     const client = new Redis(`redis://127.0.0.1:${nodes[0]?.container?.publishedPort}`, {
       connectionName: 'shop',
+      retryStrategy: () => null,
     });
     onTestFinished(() => client.disconnect());
     for (const id of [1, 2, 3]) await client.mget(`user:${id}:name`, `user:${id}:cart`);

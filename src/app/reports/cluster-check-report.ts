@@ -28,7 +28,7 @@ export function checkSummary(check: ClusterCheck): Text {
   switch (verdictOf(check)) {
     case 'failed':
       return text(
-        'Not ready for a cluster. Findings in {0} commands: {1} refused, {2} silently different, {3} depending on your client.',
+        'Not ready for a cluster: {1} refused, {2} silently different, {3} depending on your client. {0} commands were checked.',
         commands,
         refused,
         different,
@@ -106,6 +106,7 @@ const headline = (finding: ClusterFinding): string =>
   `${findingId(finding)}  (${[`${formatCount(finding.count)}×`, ...finding.programs].join(', ')})`;
 
 function findingParts(finding: ClusterFinding): SectionPart[] {
+  const fix = joinTexts(fixesOf(finding), ' ') ?? '';
   const example = joinTexts(
     finding.example.map(({ key, slot }) => text('“{0}” (slot {1})', key, slot)),
     ', ',
@@ -114,6 +115,10 @@ function findingParts(finding: ClusterFinding): SectionPart[] {
     { kind: 'commands', lines: [headline(finding)] },
     note(consequenceOf(finding)),
     ...(example ? [note(text('Example: {0}', example))] : []),
-    note(text('Fix: {0}', joinTexts(fixesOf(finding), ' ') ?? '')),
+    note(
+      finding.outcome === 'depends'
+        ? text('Only if it fails on a real cluster: {0}', fix)
+        : text('Fix: {0}', fix),
+    ),
   ];
 }

@@ -37,6 +37,8 @@ export function consequenceOf({ rule, outcome, command }: ClusterFinding): Text 
       return depends
         ? text('{0} covers only one node, unless your cluster client sends it to all of them.', command)
         : text('{0} covers only the node that receives it.', command);
+    case 'one-node-script':
+      return text('A script calls {0}, which covers only the node that runs the script.', command);
     case 'notifications':
       return text(
         'Each node notifies only its own subscribers, so you miss the events of all other masters.',
@@ -54,12 +56,9 @@ export function fixesOf(finding: ClusterFinding): Text[] {
   if (owner) return [optionOf(owner)];
   switch (rule) {
     case 'cross-slot':
-      return [
-        ...tagAdvice(finding),
-        ...(isSplittable(command)
-          ? [text('If it need not be atomic, you can send one command per key instead.')]
-          : []),
-      ];
+      return isSplittable(command) && !finding.hashTag?.spreads
+        ? [text('If it need not be atomic, send one command per key.'), ...tagAdvice(finding, true)]
+        : tagAdvice(finding);
     case 'transaction':
     case 'watch':
       return tagAdvice(finding);
@@ -83,6 +82,8 @@ export function fixesOf(finding: ClusterFinding): Text[] {
           ? text('Ask every node, and combine the replies.')
           : text('Send it to every master, and combine the replies.'),
       ];
+    case 'one-node-script':
+      return [text('Run the script on every master.')];
     case 'notifications':
       return [text('Subscribe on every master, with a connection to each.')];
     case 'loaded-code':
@@ -98,10 +99,13 @@ export function fixesOf(finding: ClusterFinding): Text[] {
 export const taggedKeys = ({ example, hashTag }: ClusterFinding): string[] =>
   hashTag ? example.map(({ key }) => withTag(key, hashTag.tag)) : [];
 
-function tagAdvice(finding: ClusterFinding): Text[] {
+function tagAdvice(finding: ClusterFinding, isSecondChoice = false): Text[] {
   const { hashTag } = finding;
   if (!hashTag) return [];
-  const advice = text('Give the keys the same hash tag, as in {0}.', taggedKeys(finding).join(', '));
+  const keys = taggedKeys(finding).join(', ');
+  const advice = isSecondChoice
+    ? text('Otherwise, give the keys the same hash tag, as in {0}.', keys)
+    : text('Give the keys the same hash tag, as in {0}.', keys);
   const warning = text(
     'Beware: that puts every key with {0} in one slot, on one master.',
     `{${hashTag.tag}}`,

@@ -1,6 +1,16 @@
 import { bullQueueOf } from '../programs/bullmq';
+import { withAgreeingTags } from './agreeing-tags';
 import { type ClusterFinding, findingId, type Incident, OUTCOMES, type Rule, type Sender } from './finding';
-import { fitsPattern, keyName, patternOf, sharedTag, slotOf, stemOf, strayKey } from './key-names';
+import {
+  type Bytes,
+  fitsPattern,
+  keyName,
+  patternOf,
+  sharedTag,
+  slotOf,
+  stemOf,
+  strayKey,
+} from './key-names';
 import { outcomeOf, ownerOf } from './libraries';
 
 const ABOUT_SLOTS: readonly Rule[] = ['cross-slot', 'transaction', 'watch', 'undeclared-key'];
@@ -70,11 +80,12 @@ export class FindingTally {
   /** The worst first, then the most frequent. */
   get findings(): ClusterFinding[] {
     const rank = ({ outcome }: ClusterFinding): number => OUTCOMES.indexOf(outcome);
-    return [...this.#byCommand.values()]
+    const all = [...this.#byCommand.values()]
       .flatMap((families) => [...families.values()].flatMap(({ byPatterns }) => [...byPatterns.values()]))
       .sort(
         (a, b) => rank(a) - rank(b) || b.count - a.count || findingId(a).localeCompare(findingId(b), 'en'),
       );
+    return withAgreeingTags(all);
   }
 
   get unused(): string[] {
@@ -95,7 +106,7 @@ function findingOf(incident: Incident, names: readonly string[], accepted: boole
   const { rule, command, keys, sender } = incident;
   const isAboutSlots = ABOUT_SLOTS.includes(rule);
   const owner = isAboutSlots ? ownerOf(names) : undefined;
-  const example = isAboutSlots ? [keys[0], strayKey(keys)].filter((key) => key !== undefined) : [];
+  const example = isAboutSlots ? exampleOf(keys) : [];
   return {
     outcome: outcomeOf(incident, owner),
     rule,
@@ -108,6 +119,19 @@ function findingOf(incident: Incident, names: readonly string[], accepted: boole
     owner,
     accepted,
   };
+}
+
+/** Two keys in different slots, and one for each further pattern. */
+function exampleOf(keys: readonly Bytes[]): Bytes[] {
+  const example = [keys[0], strayKey(keys)].filter((key) => key !== undefined);
+  const shown = new Set(example.map((key) => patternOf(keyName(key))));
+  for (const key of keys) {
+    if (example.length < 2 || example.length === MOST_PATTERNS) break;
+    const pattern = patternOf(keyName(key));
+    if (!shown.has(pattern)) example.push(key);
+    shown.add(pattern);
+  }
+  return example;
 }
 
 function programOf({ name, library }: Sender): string {

@@ -13,6 +13,7 @@ export type Rule =
   | 'sort-pattern'
   | 'database'
   | 'one-node'
+  | 'one-node-script'
   | 'notifications'
   | 'loaded-code';
 
@@ -35,7 +36,7 @@ export interface Incident {
   /** Its keys; or its pattern, channel or database. */
   readonly keys: readonly Bytes[];
   readonly sender: Sender;
-  /** Of a transaction: the commands in it, and WATCH if it was used. Otherwise the command before, or `lua` in a script. */
+  /** Of a transaction: the commands in it, and WATCH if it was used. Otherwise the command before. */
   readonly context?: readonly string[];
 }
 

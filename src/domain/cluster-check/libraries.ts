@@ -18,7 +18,8 @@ export const isSplittable = (command: string): boolean =>
 
 /** The commands that a client, or a common library on top of it, may send to every master. */
 const FANS_OUT: readonly (readonly [library: RegExp, commands: RegExp])[] = [
-  [/^(?:redis|valkey)-py/i, /^(?:SCAN|FLUSH|DBSIZE|SCRIPT|FUNCTION)/],
+  // A client without a name may be an older redis-py.
+  [/^ |^(?:redis|valkey)-py/i, /^(?:SCAN|FLUSH|DBSIZE|SCRIPT|FUNCTION)/],
   [/^node-redis/i, /^(?:SCAN|FLUSHDB)/],
   [/^node-redis\S* (?![0-5]\.)/i, /^(?:KEYS|FLUSH|DBSIZE|SCRIPT|FUNCTION)/],
   [/^go-redis/i, /^(?:DBSIZE|SCRIPT)/],
@@ -36,6 +37,7 @@ export function outcomeOf(incident: Incident, owner: KeyOwner | undefined): Outc
     case 'one-node':
     case 'loaded-code':
       return mayFanOut(incident) ? 'depends' : 'different';
+    case 'one-node-script':
     case 'watch':
     case 'notifications':
       return 'different';
@@ -54,7 +56,6 @@ function mayBeBatch({ sender: { library }, context = [] }: Incident): boolean {
 }
 
 function mayFanOut({ command, keys, sender, context = [] }: Incident): boolean {
-  if (context.includes('lua')) return false;
   // It loads a script when a call has failed, so it may do that on each node.
   if (command === 'SCRIPT' && context.includes('EVALSHA')) return true;
   if (command === 'PUBSUB') return keys.some((channel) => channel.startsWith('socket.io'));

@@ -157,7 +157,11 @@ export class ServerTraffic {
     if (!script) return;
     script.used?.add(keys);
     for (const breach of breachesOf(command, [], this.#sortsByTag)) {
-      this.#report({ ...breach, sender: script.sender, context: ['lua'] });
+      this.#report({
+        ...breach,
+        rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,
+        sender: script.sender,
+      });
       // It goes on with the keys that it finds, and those are on its own node.
       if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(breach.command) && !script.used?.isSpread) script.used = undefined;
     }

@@ -221,6 +221,12 @@ const scenarios = {
   async 'ioredis KEYS'() {
     assert.equal((await everywhere(await filled(ioredis), (node) => node.keys('item:*'))).length, 30);
   },
+  async 'ioredis KEYS in a script'() {
+    const client = await filled(ioredis);
+    const purge = "for _, key in ipairs(redis.call('KEYS', 'item:*')) do redis.call('DEL', key) end";
+    await everywhere(client, (node) => node.eval(purge, 0));
+    await each(async (key) => assert.equal(await client.get(key), null));
+  },
   async 'ioredis SCAN'() {
     const found = await everywhere(
       await filled(ioredis),

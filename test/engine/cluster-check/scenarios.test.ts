@@ -38,6 +38,7 @@ const NODE: readonly Scenario[] = [
   ['ioredis SCRIPT LOAD', 'different', 'fixable'],
   ['ioredis FUNCTION LOAD', 'different', 'fixable'],
   ['ioredis KEYS', 'different', 'fixable'],
+  ['ioredis KEYS in a script', 'different', 'fixable'],
   ['ioredis SCAN', 'different', 'fixable'],
   ['ioredis FLUSHDB', 'different', 'fixable'],
   ['ioredis keyspace notifications', 'different', 'fixable'],
@@ -65,7 +66,7 @@ const DEBIAN_PYTHON: readonly Scenario[] = [
   ['celery', 'refused', 'fails'],
   ['rpoplpush', 'refused', 'fixable'],
   ['keys', 'different', 'fixable'],
-  ['scan_iter', 'different', 'works'],
+  ['scan_iter', 'depends', 'works'],
   ['delete', 'depends', 'works'],
   ['pipeline', 'depends', 'works'],
 ];

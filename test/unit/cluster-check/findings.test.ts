@@ -112,3 +112,22 @@ test.for([
     expect(failureMessage(error as Failure)).toContain(place);
   }
 });
+
+test('findings that share a key agree on its new name, and name all their keys', () => {
+  expect(
+    findingsOf([
+      ['jobs:high', 'jobs:low'],
+      ['jobs:high', 'working', 'done'],
+    ]).map(taggedKeys),
+  ).toEqual([
+    ['{app}:jobs:high', '{app}:working', '{app}:done'],
+    ['{app}:jobs:high', '{app}:jobs:low'],
+  ]);
+});
+
+test('a command that can be split leaves the tag of a transaction alone', () => {
+  const [tally, sender] = [new FindingTally([]), { name: '', library: 'ioredis' }];
+  tally.add({ rule: 'cross-slot', command: 'MGET', keys: ['cart:1', 'cart:2'], sender });
+  tally.add({ rule: 'transaction', command: 'MULTI', keys: ['cart:7', 'order:7'], sender });
+  expect(tally.findings.map(taggedKeys)).toEqual([[], ['cart:{7}', 'order:{7}']]);
+});

@@ -2,34 +2,36 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Engine } from '../docker/engine';
-import {
-  abandonedHelpers,
-  type HelperContainer,
-  holdContainer,
-  takeOverHeld,
-} from '../docker/helper-container';
-import { LABEL } from '../docker/labels';
+import type { ReuseOffer } from '../docker/reuse-offers';
 import { allMapped, NAT_MAP_VARIABLE } from '../domain/connection-code/connection-info';
 import { errorMessage, Failure } from '../domain/failure';
-import { NEVER, type OperationContext } from '../domain/operation-context';
+import type { OperationContext } from '../domain/operation-context';
 import type { Secrets } from '../domain/secrets';
-import type { Spec } from '../domain/spec';
+import { dataNodeCount, type Spec } from '../domain/spec';
 import type { Text } from '../domain/text';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../monitor/reachability';
 import { createTopology, type LoadData } from '../operations/create/create-topology';
 import { fetchImage } from '../operations/create/inspect-image';
 import { removeByLabel } from '../operations/remove-topology';
+import { settleAll } from '../operations/wait';
 import { accessForPrograms, type ProgramAccess } from './access';
 import type { Application } from './application';
-import { demandFreePorts, removeTopology, secretsFor, withFreePorts } from './create';
+import { demandFreePorts, secretsFor, withFreePorts } from './create';
+import {
+  type Guarded,
+  removeAbandoned,
+  removeGuarded,
+  removeUnused,
+  underGuard,
+  unstoppable,
+} from './run-guard';
 import { searchWarning } from './search-warning';
 import { prepareSeed, type Seed } from './seed';
 
 /** A topology that is removed when it is no longer used, even if this process is killed. */
 export interface TemporaryTopology {
   readonly id: string;
+  readonly name: string;
   readonly access: ProgramAccess;
   /** Whether its servers announce addresses that do not work on this machine. */
   readonly needsAddressMap: boolean;
@@ -41,19 +43,12 @@ export interface TemporaryTopology {
   keep(): Promise<void>;
 }
 
-/**
- * Exits with 0 when its input closes, and also when the engine stops it: its owner then has no topology left either.
- */
-const UNTIL_ABANDONED = 'exec 3<&0; trap "exit 0" TERM; cat <&3 >/dev/null & wait';
-
 /** Other processes may take the chosen ports before the containers start. */
 const ATTEMPTS = 5;
 
 /**
- * Creates a topology that exists only as long as this process uses it. On the engine, a small container represents the
- * process: it exits when our connection to it breaks. Unlike a lease, which has to be renewed, this does not mistake a
- * process for dead that is merely suspended, such as a test that is being debugged. What killed processes have left
- * behind is removed meanwhile. A Sentinel topology whose spec does not say where its clients run is created for clients
+ * Creates a topology that exists only as long as this process uses it. What earlier runs have left behind is removed
+ * meanwhile. A Sentinel topology whose spec does not say where its clients run is created for clients
  * on the host if containers cannot be reached from here.
  * @param anyPorts whether the ports may be chosen freely, so that parallel runs do not get in each other's way
  * @param password the one that applications log in with; generated if omitted
@@ -70,20 +65,64 @@ export async function createTemporary(
   const secrets = secretsFor(spec, password);
   const loadData = await prepareSeed(app, seed);
   const engine = await app.monitor.connect();
-  const cleaned = removeAbandoned(app).catch((error: unknown) =>
-    app.log.warn(`cleaning up after killed processes: ${errorMessage(error)}`),
+  const cleaned = cleanUp(app);
+  const hasPort = (port: number): boolean =>
+    !anyPorts && port >= spec.firstPort && port < spec.firstPort + dataNodeCount(spec);
+  const inTheWay = app.monitor.store.topologies.filter(
+    ({ name, nodes }) => name === spec.name || nodes.some(({ port }) => hasPort(port)),
   );
-  if (!anyPorts) {
-    // A killed run may still have them.
+  // A killed run, or an unused topology, may still have the ports or the name.
+  if (!anyPorts || inTheWay.length > 0) {
     await cleaned;
-    await demandFreePorts(app, spec);
+    await removeUnused(app, ({ topology }) => inTheWay.some(({ id }) => id === topology));
   }
+  if (!anyPorts) await demandFreePorts(app, spec);
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
-  const { guard, created } = await underGuard(engine, id, spec.image, operation.signal, () =>
+  const { topology } = await hold(app, { topology: id, image: spec.image }, cleaned, operation, () =>
     createReachable(app, id, spec, (chosen) =>
       createSomewhere(app, chosen, anyPorts, operation, { id, secrets, loadData }),
     ),
+  );
+  return topology;
+}
+
+interface Held<T> {
+  readonly topology: TemporaryTopology;
+  readonly prepared: T;
+}
+
+/**
+ * Makes an unused topology a temporary one of this process.
+ * @param prepare if it throws, the topology is removed
+ * @throws OfferTaken, Failure, Cancelled
+ */
+export const adoptTemporary = <T>(
+  app: Application,
+  offer: ReuseOffer,
+  operation: OperationContext,
+  prepare: () => Promise<T>,
+): Promise<Held<T>> => hold(app, offer, cleanUp(app), operation, prepare);
+
+/** Removes the topologies of killed processes, and unused ones whose time is up. */
+const cleanUp = (app: Application): Promise<unknown> =>
+  settleAll([removeAbandoned(app), removeUnused(app, ({ until }) => until <= Date.now())]).catch(
+    (error: unknown) => app.log.warn(`cleaning up after earlier runs: ${errorMessage(error)}`),
+  );
+
+async function hold<T>(
+  app: Application,
+  guarded: Guarded,
+  cleaned: Promise<unknown>,
+  operation: OperationContext,
+  prepare: () => Promise<T>,
+): Promise<Held<T>> {
+  const id = guarded.topology;
+  const { guard, preparing } = await underGuard(
+    await app.monitor.connect(),
+    guarded,
+    operation.signal,
+    prepare,
   );
   const folder = await mkdtemp(join(tmpdir(), 'redis-topology-lab-'));
   const remove = async (own: OperationContext) => {
@@ -95,14 +134,21 @@ export async function createTemporary(
     await Promise.all([cleaned, rm(folder, { recursive: true })]);
   };
   try {
-    await created;
+    const prepared = await preparing;
     const access = await accessForPrograms(app.monitor, id, folder);
     const needsAddressMap = allMapped(access.info).length > 0 && !(await reachesContainers(app.monitor, id));
-    // Programs that pass the map on to their client find one in either layout.
-    const variables = { ...(spec.shape === 'sentinel' && { [NAT_MAP_VARIABLE]: '{}' }), ...access.variables };
     const topology = app.monitor.store.get(id);
+    // Programs that pass the map on to their client find one in either layout.
+    const variables = {
+      ...(topology?.shape === 'sentinel' && { [NAT_MAP_VARIABLE]: '{}' }),
+      ...access.variables,
+    };
     const warning = topology && (await searchWarning(app.monitor, topology, operation.signal));
-    return { id, access: { ...access, variables }, needsAddressMap, warning, remove, keep };
+    const name = topology?.name ?? id;
+    return {
+      topology: { id, name, access: { ...access, variables }, needsAddressMap, warning, remove, keep },
+      prepared,
+    };
   } catch (error) {
     // Should that fail too, whoever creates the next topology tries again.
     await remove(unstoppable).catch((failed: unknown) =>
@@ -111,38 +157,6 @@ export async function createTemporary(
     throw error;
   }
 }
-
-/**
- * Starts the container that represents this process, and meanwhile begins to create the topology. The container exists
- * before anything else does, so whatever a killed process leaves behind is found.
- * @throws Failure, Cancelled, if the container could not be started; nothing is left behind then
- */
-async function underGuard(
-  engine: Engine,
-  id: string,
-  image: string,
-  signal: AbortSignal,
-  create: () => Promise<void>,
-): Promise<{ readonly guard: HelperContainer; readonly created: Promise<void> }> {
-  let created = Promise.resolve();
-  let settled: Promise<unknown> = created;
-  const begin = async (): Promise<void> => {
-    created = create();
-    settled = Promise.allSettled([created]);
-  };
-  try {
-    const held = { image, script: UNTIL_ABANDONED, labels: { [LABEL.temporary]: id } };
-    const guard = await holdContainer(engine, held, begin, signal);
-    return { guard, created };
-  } catch (error) {
-    await settled;
-    await removeByLabel(engine, id);
-    throw error;
-  }
-}
-
-/** What cleans up must not be canceled with what it cleans up after. */
-const unstoppable: OperationContext = { signal: NEVER, step() {} };
 
 /** Decides where the clients of a Sentinel topology run, unless the spec says so. */
 async function createReachable(
@@ -201,37 +215,3 @@ function scattered(spec: Spec): Spec {
 
 /** More than most topologies need, so that two that start at different multiples do not overlap. */
 const PORT_STEP = 16;
-
-async function removeGuarded(
-  app: Application,
-  id: string,
-  guard: HelperContainer,
-  operation: OperationContext,
-): Promise<void> {
-  const { monitor } = app;
-  try {
-    await monitor.relist();
-    const topology = monitor.store.get(id);
-    if (topology) await removeTopology(app, topology, operation);
-    // Without containers, a topology is not listed at once.
-    else await removeByLabel(await monitor.connect(), id);
-    await guard.release();
-  } catch (error) {
-    guard.abandon();
-    throw error;
-  }
-}
-
-/** An owner that is alive and only lost its connection to the engine takes its container back within this time, ms. */
-const RETURN_MS = 3000;
-
-/** Removes the temporary topologies of processes that were killed. @throws Failure */
-async function removeAbandoned(app: Application): Promise<void> {
-  const engine = await app.monitor.connect();
-  const abandoned = await abandonedHelpers(engine, LABEL.temporary);
-  if (abandoned.length > 0) await sleep(RETURN_MS);
-  for (const { id, value } of abandoned) {
-    const guard = await takeOverHeld(engine, id);
-    if (guard) await removeGuarded(app, value, guard, unstoppable);
-  }
-}

@@ -51,6 +51,11 @@ export interface TopologyOptions {
   readonly publishOn?: string;
   /** Encrypts the traffic between the machines of a Swarm with IPsec. */
   readonly encryptNetwork?: boolean;
+  /**
+   * Takes the topology of an earlier test with the same options, if it is proven to be as new. `remove()` then empties it and
+   * leaves it to the next test. Any run removes one that has been unused for an hour.
+   */
+  readonly reuse?: boolean | undefined;
   /** Cancels the creation. */
   readonly signal?: AbortSignal;
   /** Called at the start of each step of every operation. */

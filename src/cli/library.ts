@@ -15,6 +15,7 @@ import { withChosenPassword } from '../app/proposals/topology';
 import { clusterCheckReport, clusterCommand } from '../app/reports/cluster-check-report';
 import { markdownText } from '../app/reports/document';
 import { changeRequest, plainApplied } from '../app/requested-changes';
+import { reuseOrCreate } from '../app/reusable-topology';
 import { seedOf } from '../app/seed';
 import { selectContainerNodes } from '../app/select-node';
 import { createTemporary, type TemporaryTopology } from '../app/temporary-topology';
@@ -45,7 +46,16 @@ import { plainDrill } from './plain-drill';
 import { randomName, specOf } from './topology-fields';
 
 export const startTopology: typeof StartTopology = async (options = {}) => {
-  const { engine, publishOn, encryptNetwork, signal = NEVER, onStep, password, ...fields } = options;
+  const {
+    engine,
+    publishOn,
+    encryptNetwork,
+    signal = NEVER,
+    onStep,
+    password,
+    reuse = false,
+    ...fields
+  } = options;
   const app = createApplication({ engine, publishOn, encryptNetwork }, silentLog);
   const step: OperationContext['step'] = (what) => onStep?.(say(what));
   try {
@@ -54,17 +64,22 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
         throw new Failure(text('“password” must be a string'), {
           next: text('For a generated one, set “auth” to “password”.'),
         });
-      const spec = specOf(withChosenPassword(fields, password), randomName('test'), engine);
+      if (typeof reuse !== 'boolean') throw new Failure(text('“reuse” must be true or false'));
+      const spec = specOf(withChosenPassword(fields, password), randomName(reuse ? 'reuse' : 'test'), engine);
       await demandReachable(app.monitor);
-      const temporary = await createTemporary(
-        app,
-        spec,
+      const [anyPorts, anyName, seed] = [
         fields.firstPort === undefined,
-        { signal, step },
-        password,
+        fields.name === undefined,
         seedOf(fields),
-      );
-      return testTopology(app, spec.name, temporary, step);
+      ];
+      const temporary = reuse
+        ? await reuseOrCreate(
+            app,
+            { spec, anyPorts, anyName, password, seed, onNote: step },
+            { signal, step },
+          )
+        : await createTemporary(app, spec, anyPorts, { signal, step }, password, seed);
+      return testTopology(app, temporary, step);
     });
   } catch (error) {
     await app.close();
@@ -74,10 +89,10 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
 
 function testTopology(
   app: ClosableApplication,
-  name: string,
   temporary: TemporaryTopology,
   step: OperationContext['step'],
 ): TestTopology {
+  const { name } = temporary;
   const { info, password, variables } = temporary.access;
   const removing = new AbortController();
   const operation: OperationContext = { signal: removing.signal, step };

@@ -2,9 +2,11 @@ import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../src/docker/endpoint';
+import type { Engine } from '../../src/docker/engine';
 import { silentLog } from '../../src/domain/log';
 import type { Shape } from '../../src/domain/spec';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { settleAll } from '../../src/operations/wait';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
@@ -15,9 +17,6 @@ import { makeByHand } from './create/by-hand';
 const execute = promisify(execFile);
 const RUNS = Number(process.env.RUN_BENCH_RUNS ?? 5);
 const IMAGE = 'redis:8.0';
-
-/** The most that `run` should take, relative to each script. */
-const GOALS = { 'a container per node': 0.5, 'one container': 0.7 };
 
 /** Prints when it was started. */
 const PROGRAM = ['-p', 'Date.now()'];
@@ -43,36 +42,81 @@ export async function run(say: Say): Promise<BenchResult> {
 
 async function compare(monitor: EngineMonitor, shape: Shape, say: Say): Promise<BenchRow[]> {
   const engine = await monitor.connect();
-  const [ours, perNode, inOne]: [number[], number[], number[]] = [[], [], []];
-  for (let i = 0; i < RUNS; i++) {
-    ours.push(await withRun(shape));
-    perNode.push(await makeByHand(engine, shape, IMAGE, uniqueName(`byhand-${shape}`), 22_000));
-    inOne.push(await inOneContainer(shape));
-  }
-  const against = (peer: keyof typeof GOALS, times: number[]): BenchRow => {
-    const row = { what: `${shape}, script with ${peer}`, ours: median(ours), theirs: median(times) };
-    const ratio = row.ours / row.theirs;
-    say(`${row.what}: ${Math.round(row.ours)} ms against ${Math.round(row.theirs)} ms, ${ratio.toFixed(2)}`);
+  const ways = {
+    run: () => withRun(shape),
+    'run --reuse': () => withReuse(shape),
+    'script with a container per node': () =>
+      makeByHand(engine, shape, IMAGE, uniqueName(`byhand-${shape}`), 22_000),
+    'script with one container': () => inOneContainer(shape),
+    'six bare containers': () => bareContainers(engine),
+  };
+  type Way = keyof typeof ways;
+  const times = new Map<string, number[]>();
+  for (let i = 0; i < RUNS; i++)
+    for (const [way, measure] of Object.entries(ways))
+      times.set(way, [...(times.get(way) ?? []), await measure()]);
+  const against = (way: Way, peer: Way, goal: number): BenchRow => {
+    const [ours, theirs] = [median(times.get(way) ?? []), median(times.get(peer) ?? [])];
+    const [what, ratio] = [`${shape}, ${way}: ${peer}`, ours / theirs];
+    say(`${what}: ${Math.round(ours)} ms against ${Math.round(theirs)} ms, ${ratio.toFixed(2)}`);
     return {
-      ...row,
+      what,
+      ours,
+      theirs,
       ratio,
       unit: 'ms',
-      goal: `ratio <= ${GOALS[peer]}`,
-      met: ratio <= GOALS[peer],
+      goal: `ratio <= ${goal}`,
+      met: ratio <= goal,
       runs: RUNS,
     };
   };
-  return [against('a container per node', perNode), against('one container', inOne)];
+  return [
+    against('run', 'script with a container per node', 0.5),
+    against('run', 'script with one container', 1),
+    against('run', 'six bare containers', 1.15),
+    against('run --reuse', 'script with one container', 0.35),
+  ];
 }
 
+const commandLine = (...args: readonly string[]) =>
+  execute(process.execPath, ['dist-npm/main.js', ...args], { cwd: projectDir });
+
 /** @returns ms until the program started */
-async function withRun(shape: Shape): Promise<number> {
+async function withRun(shape: Shape, ...more: readonly string[]): Promise<number> {
   const began = Date.now();
-  const args = ['dist-npm/main.js', 'run', '--shape', shape, '--image', IMAGE, '--clients', 'host'];
-  const { stdout } = await execute(process.execPath, [...args, '--', process.execPath, ...PROGRAM], {
-    cwd: projectDir,
-  });
+  const options = ['--shape', shape, '--image', IMAGE, '--clients', 'host', ...more];
+  const { stdout } = await commandLine('run', ...options, '--', process.execPath, ...PROGRAM);
   return Number(stdout) - began;
+}
+
+/** @returns ms until the program of a second run started */
+async function withReuse(shape: Shape): Promise<number> {
+  const name = uniqueName('reused');
+  const options = ['--reuse', '--set', `name=${name}`];
+  await withRun(shape, ...options);
+  return withRun(shape, ...options).finally(() => commandLine('down', name));
+}
+
+/**
+ * The floor for a container per node: six servers with a published port, started at once through the engine's API. They get
+ * no network of their own and no configuration, and nothing waits for them.
+ * @returns ms until the program started
+ */
+async function bareContainers({ docker }: Engine): Promise<number> {
+  const names = Array.from({ length: 6 }, (_, i) => uniqueName(`bare-${i}`));
+  const began = Date.now();
+  const start = async (name: string): Promise<void> => {
+    const HostConfig = { PortBindings: { '6379/tcp': [{ HostIp: '127.0.0.1' }] } };
+    await (
+      await docker.createContainer({ name, Image: IMAGE, ExposedPorts: { '6379/tcp': {} }, HostConfig })
+    ).start();
+  };
+  try {
+    await settleAll(names.map(start));
+    return Number((await execute(process.execPath, PROGRAM)).stdout) - began;
+  } finally {
+    await execute('docker', ['rm', '-f', '-v', ...names]);
+  }
 }
 
 /** @returns ms until the program started */

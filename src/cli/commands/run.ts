@@ -2,13 +2,14 @@ import { type Command, Option } from 'commander';
 import { demandReachable } from '../../app/access';
 import { FAULT_NAMES } from '../../app/fault-names';
 import { proposeCreation, swarmWarnings, type UpRequest } from '../../app/proposals/topology';
+import { reuseOrCreate, UNUSED_MINUTES } from '../../app/reusable-topology';
 import { prepareSeed } from '../../app/seed';
 import { createTemporary } from '../../app/temporary-topology';
 import { NAT_MAP_VARIABLE } from '../../domain/connection-code/connection-info';
 import { Failure, throwIfCancelled } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import type { Spec } from '../../domain/spec';
-import { text } from '../../domain/text';
+import { type Text, text } from '../../domain/text';
 import { acceptedFindings } from '../accepted-findings';
 import { type VerdictOptions, withVerdictOptions } from '../drill-verdict';
 import { FAILED, type Invocation, OK, perform } from '../invocation';
@@ -28,6 +29,7 @@ interface RunOptions extends SpecOptions, VerdictOptions {
   /** The file with accepted findings. */
   readonly accept?: string;
   readonly file?: string;
+  readonly reuse?: true;
   readonly keepOnFailure?: true;
 }
 
@@ -73,6 +75,10 @@ export function addCommands(program: Command): void {
       '--keep-on-failure',
       'keep the topology, with its data and logs, if the program fails or times out',
     )
+    .option(
+      '--reuse',
+      `empty the topology and keep it for the next run with the same options; any run removes one that was unused for ${UNUSED_MINUTES} minutes`,
+    )
     .addOption(
       new Option(
         '--drill <fault>',
@@ -101,7 +107,7 @@ ${example('run --shape sentinel --image redis:8 -- npm test')}
       checkCombination(command, options);
       const work = async (invocation: Invocation): Promise<unknown> => {
         const { file } = options;
-        const name = randomName('run');
+        const name = randomName(options.reuse ? 'reuse' : 'run');
         const request = await requestOf(command, invocation, file === undefined ? { name } : { file });
         const wanted = options.checkCluster ? specToCheck(request) : request.spec;
         const spec = file === undefined ? wanted : { ...wanted, name };
@@ -128,14 +134,16 @@ async function run(
   const [program = '', ...args] = words;
   await demandReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
-  const topology = await createTemporary(
-    app,
+  const onNote = (note: Text): void => out.note(say(note));
+  const request = {
     spec,
-    port === undefined,
-    operation,
     password,
-    seed && { ...seed, onLoaded: (summary) => out.note(say(summary)) },
-  );
+    anyPorts: port === undefined,
+    seed: seed && { ...seed, onLoaded: onNote },
+  };
+  const topology = options.reuse
+    ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
+    : await createTemporary(app, spec, request.anyPorts, operation, password, request.seed);
   let code = 0;
   try {
     throwIfCancelled(operation.signal);
@@ -159,9 +167,9 @@ async function run(
     const hasFailed = deadline?.aborted || (code !== 0 && !operation.signal.aborted);
     if (keepOnFailure && hasFailed) {
       await topology.keep();
-      out.note(`${spec.name} was kept.`);
-      out.note(`For its logs: redis-topology-lab logs ${spec.name}`);
-      out.note(`To remove it and delete its data: redis-topology-lab down ${spec.name}`);
+      out.note(`${topology.name} was kept.`);
+      out.note(`For its logs: redis-topology-lab logs ${topology.name}`);
+      out.note(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
     } else await topology.remove({ ...operation, signal: NEVER });
   }
 }

@@ -1,0 +1,226 @@
+import { randomInt } from 'node:crypto';
+import { Cluster, Redis } from 'ioredis';
+import { afterAll, afterEach, expect, test } from 'vitest';
+import { startTopology } from '../../../src/cli/library';
+import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
+import { readOffers, writeOffer } from '../../../src/docker/reuse-offers';
+import { removeVolume } from '../../../src/docker/volumes';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { Bed } from '../create/bed';
+import { cli, succeed } from './command-line';
+
+const bed = new Bed();
+const started: TestTopology[] = [];
+const names = new Set<string>();
+const notes: string[] = [];
+
+afterEach(async () => {
+  for (const redis of started.splice(0)) await redis.remove();
+  await bed.monitor.refresh();
+  for (const { id, name } of bed.monitor.store.topologies)
+    if (names.has(name)) await removeByLabel(await bed.engine(), id);
+  notes.length = 0;
+});
+afterAll(() => bed.dispose());
+
+/** Starts runs with a request that no other test makes. */
+function runsOf(
+  options: TopologyOptions = { replicas: 0 },
+): (more?: TopologyOptions) => Promise<TestTopology> {
+  const extraConfig = [`slowlog-max-len ${randomInt(1e9)}`];
+  return async (more) => {
+    const redis = await startTopology({
+      image: 'redis:8.0',
+      reuse: true,
+      extraConfig,
+      onStep: (step) => notes.push(step),
+      ...options,
+      ...more,
+    });
+    started.push(redis);
+    names.add(redis.name);
+    return redis;
+  };
+}
+
+async function send(
+  at: Address | undefined,
+  ...commands: readonly (string | string[])[]
+): Promise<unknown[]> {
+  if (!at) throw new Error('no such node');
+  const client = new Redis({ ...at, retryStrategy: () => null });
+  const words = commands.map((one) => (typeof one === 'string' ? one.split(' ') : one));
+  return Promise.all(words.map(([name = '', ...args]) => client.call(name, ...args))).finally(() =>
+    client.disconnect(),
+  );
+}
+
+const stateOf = ({ nodes }: TestTopology): Promise<unknown[][]> =>
+  Promise.all(
+    nodes.map(async (node) => {
+      const [info, ...rest] = await send(
+        node,
+        'INFO',
+        'FUNCTION LIST',
+        'ACL LIST',
+        'CONFIG GET maxmemory',
+        'CONFIG GET notify-keyspace-events',
+      );
+      return [String(info).match(/^(?:role|db\d+|number_of_cached_scripts):.*/gm), ...rest];
+    }),
+  );
+
+test.for([
+  { shape: 'replication', image: 'redis:7.0', replicas: 1 },
+  { shape: 'sentinel', image: 'valkey/valkey:9.1', replicas: 1, clients: 'host' },
+  { shape: 'cluster', image: 'redis:8.8' },
+] as const)(
+  '$shape: the next run gets the same servers, without keys, scripts, functions, users, settings or a pause',
+  async (options) => {
+    const run = runsOf(options);
+    const first = await run();
+    const fresh = await stateOf(first);
+    if (options.shape === 'cluster') {
+      const client = new Cluster(first.nodes);
+      await Promise.all(['a', 'b', 'c'].map((key) => client.set(key, 1))).finally(() => client.disconnect());
+    } else await send(first.nodes[0], 'SET a 1 EX 600', 'SELECT 3', 'SET b 1');
+    await send(first.nodes[0], [
+      'FUNCTION',
+      'LOAD',
+      "#!lua name=x\nredis.register_function('f', function() end)",
+    ]);
+    for (const node of first.nodes)
+      await send(
+        node,
+        'SCRIPT LOAD return',
+        'ACL SETUSER guest on nopass',
+        'CONFIG SET maxmemory 1 notify-keyspace-events KEA',
+        'CLIENT PAUSE 600000 WRITE',
+      );
+    await first.remove();
+    await send(first.nodes[0], 'SET b written-while-unused');
+
+    const second = await run();
+    expect(second.env, notes.join('\n')).toEqual(first.env);
+    expect(await stateOf(second)).toEqual(fresh);
+  },
+);
+
+const SINGLE = { replicas: 0 };
+
+const LASTING: readonly (readonly [string, TopologyOptions, (redis: TestTopology) => Promise<unknown>])[] = [
+  ['a failover', { replicas: 1 }, (redis) => redis.failover()],
+  ['a killed node', SINGLE, (redis) => redis.kill('master')],
+  ['a paused node', SINGLE, (redis) => redis.pause('master')],
+  ['a changed user', SINGLE, ({ nodes }) => send(nodes[0], 'ACL SETUSER default -hset')],
+  ['a saved setting', SINGLE, ({ nodes }) => send(nodes[0], 'CONFIG SET maxmemory 1gb', 'CONFIG REWRITE')],
+  [
+    'a saved setting and reset statistics',
+    SINGLE,
+    ({ nodes }) => send(nodes[0], 'CONFIG SET maxmemory 1gb', 'CONFIG REWRITE', 'CONFIG RESETSTAT'),
+  ],
+  [
+    'a setting of a sentinel',
+    { shape: 'sentinel', replicas: 1 },
+    (redis) => send(redis.sentinels[1], `SENTINEL SET ${redis.masterName} parallel-syncs 9`),
+  ],
+  [
+    'moved slots',
+    { shape: 'cluster', replicas: 0 },
+    async (redis) => redis.reshard({ how: 'move', slots: 2, to: (await redis.status())[0]?.name ?? '' }),
+  ],
+];
+
+test.for(LASTING)('after %s, the topology is replaced', async ([, options, dirty]) => {
+  const run = runsOf(options);
+  const first = await run();
+  const fresh = await stateOf(first);
+  await dirty(first);
+  await first.remove();
+  expect(await bed.leftovers(first.name)).toEqual([]);
+  expect(notes.join()).toContain(`${first.name} cannot be reused`);
+  expect(await stateOf(await run())).toEqual(fresh);
+});
+
+test('one that was changed while unused, or that a program is still connected to, is replaced', async () => {
+  const run = runsOf();
+  const first = await run();
+  await first.remove();
+  await send(first.nodes[0], 'CONFIG SET maxmemory 1gb');
+  const second = await run();
+  const straggler = new Redis(second.url, { retryStrategy: () => null });
+  await straggler.ping();
+  await second.remove();
+  await run().finally(() => straggler.disconnect());
+  expect([...(await bed.leftovers(first.name)), ...(await bed.leftovers(second.name))]).toEqual([]);
+});
+
+test('a restart does not bring back what an earlier run saved', async () => {
+  const run = runsOf({ replicas: 0, persistence: 'none' });
+  const first = await run();
+  await send(first.nodes[0], 'SET a 1', 'SAVE');
+  await first.remove();
+  const second = await run();
+  const node = (await second.status())[0]?.name ?? '';
+  await second.kill(node);
+  await second.start(node);
+  expect([second.name, await send(second.nodes[0], 'DBSIZE')]).toEqual([first.name, [0]]);
+});
+
+test('of runs at the same time, exactly one gets it; with TLS and users too, but not with another password', async () => {
+  const run = runsOf({ replicas: 0, tls: true, auth: 'users', password: 'first-password' });
+  const first = await run();
+  await first.remove();
+  const rivals = await Promise.all([run(), run(), run()]);
+  expect(
+    rivals.filter(({ name }) => name === first.name),
+    notes.join('\n'),
+  ).toHaveLength(1);
+  await rivals[0].remove();
+  expect((await run({ password: 'second-password' })).password).toBe('second-password');
+});
+
+test('any run removes an unused topology whose time is up, or whose port it needs', async () => {
+  const [run, engine] = [runsOf(), await bed.engine()];
+  const [old, inTheWay, other] = [await run(), await run(), await run()];
+  for (const redis of [old, inTheWay, other]) await redis.remove();
+  for (const offer of (await readOffers(engine)).filter(({ name }) => name === old.name)) {
+    await removeVolume(engine, offer.volume);
+    await writeOffer(engine, { ...offer, until: Date.now() });
+  }
+  await run({ reuse: false, firstPort: Number(inTheWay.env.REDIS_PORT) });
+  // The run of another test may be the one that removes it.
+  await expect.poll(() => bed.leftovers(old.name)).toEqual([]);
+  expect(await bed.leftovers(inTheWay.name)).toEqual([]);
+  expect((await run()).name).toBe(other.name);
+});
+
+test('run --reuse leaves a topology that ls shows, and does not hand out one that was kept after a failure', async () => {
+  const options = [
+    '--reuse',
+    '--keep-on-failure',
+    '--replicas',
+    '0',
+    '--image',
+    'redis:8.0',
+    '--set',
+    `maxmemoryMb=${randomInt(100, 999)}`,
+  ];
+  const run = async (exitCode: number): Promise<string> => {
+    const { stdout, stderr, code } = await cli(
+      'run',
+      ...options,
+      '--',
+      process.execPath,
+      '-p',
+      `process.exitCode = ${exitCode}, process.env.REDIS_TOPOLOGY`,
+    );
+    names.add(stdout.trim());
+    expect(code, stderr).toBe(exitCode);
+    return stdout.trim();
+  };
+  const name = await run(0);
+  expect(await succeed('ls')).toContain(name);
+  expect(await run(3)).toBe(name);
+  expect(await run(0)).not.toBe(name);
+});

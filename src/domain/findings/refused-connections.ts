@@ -17,9 +17,17 @@ const replyOf = (node: NodeSnapshot): EvidenceLine[] =>
 
 const NEARLY_ALL = 0.9;
 
+/** With TLS, a full server cannot send its error: it hangs up before the handshake. */
+const seemsFull = (node: NodeSnapshot): boolean =>
+  node.answer.kind === 'unreachable' &&
+  node.answer.cause.includes('disconnected before secure TLS connection') &&
+  setting(node, 'maxclients') !== undefined &&
+  node.evidence?.fatalLine === undefined;
+
 export const tooManyClients: Rule = {
   id: 'too-many-clients',
   needs: [],
+  uses: ['config', 'log'],
   summary: 'A server has reached maxclients, or is close to it',
   severities: ['error', 'warning'],
   repairs: [],
@@ -28,15 +36,17 @@ export const tooManyClients: Rule = {
     snapshot.nodes.flatMap((node) => {
       const { used = 0, limit = Number.POSITIVE_INFINITY } =
         ('server' in node.answer && node.answer.server.connections) || {};
-      const isRefused = clientRefusal(node) === 'maxclients';
+      const isRefused = clientRefusal(node) === 'maxclients' || seemsFull(node);
       const isFull = isRefused || used >= limit;
       if (!isFull && used < limit * NEARLY_ALL) return [];
       return {
         about: node.id,
         severity: isFull ? 'error' : 'warning',
-        what: isFull
-          ? text('{0} rejects new connections: it has reached maxclients', node.name)
-          : text('{0} is close to maxclients', node.name),
+        what: seemsFull(node)
+          ? text('{0} closes new connections at once: it has probably reached maxclients', node.name)
+          : isFull
+            ? text('{0} rejects new connections: it has reached maxclients', node.name)
+            : text('{0} is close to maxclients', node.name),
         why: text(
           'At the limit, it keeps serving connected clients, but no client, replica or sentinel can connect.',
         ),

@@ -150,6 +150,17 @@ test.each<['auth' | 'refused', Settings, string[]]>([
   expect(alarms(set(t, (n) => (n.name === 'n2' ? settings : {})))).toEqual(expected);
 });
 
+test('a TLS server that hangs up is suspected to be full only if it sets maxclients', () => {
+  const cause = 'TLS: Client network socket disconnected before secure TLS connection was established';
+  const t = changed(replication(), {
+    n2: answering({ kind: 'unreachable', since: 1, cause, reason: 'protocol' }),
+  });
+  expect(alarms(set(t, () => ({ maxclients: '3' })))).toEqual([
+    expect.stringContaining('too-many-clients: n2'),
+  ]);
+  expect(alarms(set(t, () => ({})))).toEqual([]);
+});
+
 test('in a chain, only the first broken link is a cause', () => {
   const t = changed(replication(), {
     n1: answering(replicaWith(0, { link: 'down', masterPort: 7000 })),

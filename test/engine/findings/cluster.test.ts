@@ -243,7 +243,9 @@ test('the majority of the masters is lost', async () => {
 
 test('a node that is gone for good', async () => {
   const replica = bed.get(id).nodes.find((n) => observedRole(n) === 'replica');
-  await docker('rm', '-fv', replica?.container?.name ?? '');
+  await docker('rm', '-f', replica?.container?.name ?? '');
+  await docker('volume', 'rm', replica?.container?.volumeName ?? '');
+  await bed.monitor.refresh();
   await bed.see(id, 'gone', 8000, (t) => t.nodes.length === 5);
   const found = await watch.expect(id, ['leftovers'], 30_000);
   expect(found[0]?.remedy).toMatchObject({

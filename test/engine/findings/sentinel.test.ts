@@ -99,7 +99,7 @@ test('sentinels without the password', async () => {
   const [found] = await watch.expect(id, ['no-auth-pass']);
   await setAll('auth-pass', 's3cret-typo');
   const [wrong] = await watch.expect(id, ['no-auth-pass']);
-  expect(wrong?.evidence[1]?.words).toContain(`is not a password of ${node(0).name}`);
+  expect(wrong?.evidence[0]?.words).toContain(`is not the password of default on ${node(0).name}`);
   await setAll('auth-pass', '');
   expect(JSON.stringify([found, wrong, watch.examined(id)])).not.toContain('s3cret');
   for (const n of data) await bed.run(n, 'CONFIG', 'SET', 'masterauth', '', 'requirepass', '');
@@ -199,7 +199,10 @@ test('a sentinel that was paused', async () => {
 }, 120_000);
 
 test('a sentinel and a replica that are gone for good', async () => {
-  await docker('rm', '-fv', containerOf(at(2)).name, containerOf(node(2)).name);
+  const gone = [at(2), node(2)].map(containerOf);
+  await docker('rm', '-f', ...gone.map((one) => one.name));
+  await docker('volume', 'rm', ...gone.flatMap((one) => one.volumeName ?? []));
+  await bed.monitor.refresh();
   await bed.see(id, 'gone', 8000, (t) => t.nodes.length === 4);
   const found = await watch.expect(id, ['stale-sentinels', 'stale-replicas'], 30_000);
   expect(found.map((f) => f.remedy)).toEqual([

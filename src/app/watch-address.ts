@@ -63,7 +63,12 @@ function demandOneMaster(sentinel: string, answer: Answer, wanted: string | unde
     wanted === undefined
       ? text('{0} monitors several masters', sentinel)
       : text('{0} does not monitor {1}', sentinel, wanted);
-  throw new AccessNeeded('masterName', what, `known: ${names.join(', ') || 'none'}`, names);
+  throw new AccessNeeded(
+    'masterName',
+    what,
+    `${wanted === undefined ? '' : 'it monitors '}${names.join(', ') || 'none'}`,
+    names,
+  );
 }
 
 function seedFailure(
@@ -89,7 +94,11 @@ function seedFailure(
         why,
       );
     const need = /altnames|cert's/.test(why) ? 'serverName' : 'authority';
-    return new AccessNeeded(need, text('The certificate of {0} could not be verified', name), why);
+    return new AccessNeeded(
+      need,
+      text('The certificate of {0} could not be verified', name),
+      why.replace(/; if the root CA.*/, ''),
+    );
   }
   if (/^[A-Z]{3,}( |$)/.test(why)) return new Failure(text('{0} rejects our commands', name), { why });
   if (/^(connect|getaddrinfo|no connection) /.test(why))

@@ -54,6 +54,12 @@ export async function workByAddress(
       out.note(
         `Some servers require a password. Give it with ${PASSWORD_SOURCES}, and add --trust-announced.`,
       );
+    else if (reasons.includes('noLogin') && topology.shape === 'sentinel')
+      out.note('If the sentinels have a password of their own, give it with --sentinel-password-env.');
+    if (topology.shape === 'replication' && access.entry.seeds.length === 1)
+      out.note(
+        'A master lists only connected replicas. To check the others, name them too: redis://HOST:PORT,HOST:PORT',
+      );
     return await work({ ...invocation, app }, topology);
   } finally {
     await app.close();

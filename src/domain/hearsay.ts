@@ -1,4 +1,5 @@
 import { isAt } from './node-address';
+import { turnsUsAway } from './refusals';
 import type { SlotRange } from './slots/slot-ranges';
 import type { Answer, ClusterPeer, IntendedRole, NodeSnapshot, TopologySnapshot } from './snapshot';
 
@@ -89,7 +90,11 @@ export function hearsayOf(node: NodeSnapshot, { nodes }: TopologySnapshot): Hear
   if (node.answer.kind !== 'notAsked') return undefined;
   const all = known.get(nodes) ?? nodes.flatMap(({ answer }) => hearsayIn(answer));
   known.set(nodes, all);
-  return bestOf(all.filter(({ ip, port }) => isAt(node, ip, port)));
+  const said = bestOf(all.filter(({ ip, port }) => isAt(node, ip, port)));
+  // A replica may just be locked out, as we are. Sentinels and cluster nodes, which know ids, judge for themselves.
+  return said?.role === 'master' && said.id === undefined && turnsUsAway(node)
+    ? { ...said, isUp: true }
+    : said;
 }
 
 /** Whether a node was not asked, and nobody says that it is down. */

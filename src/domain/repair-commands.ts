@@ -8,6 +8,7 @@ import { PASSWORD, type RepairPlan, type RepairStep } from './repair/repair-plan
 import type { KeyCounts } from './repair/settle-slots';
 import type { TopologySnapshot } from './snapshot';
 import { joinTexts, type Text, text } from './text';
+import { addressOf, observedRole } from './topology';
 
 /** The options with which redis-cli reaches a node from this machine. */
 export type ClientOptions = (nodeId: string) => readonly string[];
@@ -33,14 +34,21 @@ export function asCommands(finding: Finding, topology: TopologySnapshot, options
   if (plan && !isGuess && !needsComparison(plan) && steps.every((lines) => lines !== undefined))
     return {
       ...rest,
-      remedy: advise(joinTexts([said, ...plan.givesUp.map(withoutBackup)], '. ') ?? said),
+      remedy: advise(
+        joinTexts([said, joinTexts(plan.givesUp.map(withoutBackup), '; ') ?? []].flat(), ' ') ?? said,
+      ),
       commands: steps.flat(),
     };
   const next =
     'slots' in remedy.repair
-      ? [text('Run “{0}” where all nodes can be reached.', 'redis-cli --cluster fix HOST:PORT')]
+      ? [
+          text(
+            'Run “{0}” where all nodes can be reached.',
+            `redis-cli --cluster fix ${topology.nodes.filter(observedRole).map(addressOf)[0]}`,
+          ),
+        ]
       : [];
-  return { ...rest, remedy: advise(joinTexts([said, ...next], '. ') ?? said) };
+  return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };
 }
 
 /** A plan's promise to compare and back up data, which commands cannot keep. */
@@ -71,6 +79,14 @@ function linesOf(
   const client = (id: string): string => ['redis-cli', ...optionsOf(id)].map(shellWord).join(' ');
   const cli = client(step.node.id);
   if (step.kind === 'takeOver' && shape === 'replication') {
+    // A master that we merely cannot reach may still be serving clients.
+    if (
+      nodes.some(
+        ({ answer }) =>
+          answer.kind !== 'data' && !(answer.kind === 'unreachable' && answer.reason === 'refused'),
+      )
+    )
+      return undefined;
     const others = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
     const follow = `REPLICAOF ${shellWord(step.node.ip)} ${step.node.port}`;
     return [`${cli} REPLICAOF NO ONE`, ...others.map(({ id }) => `${client(id)} ${follow}`)];
@@ -86,9 +102,17 @@ function linesOf(
     ? [
         `printf '%s\\n' ${commands.map((words) => shellWord(words.map(configWord).join(' '))).join(' ')} | ${cli}`,
       ]
-    : commands.map(
-        (words) =>
-          `${cli} ${words.map((word) => (word === PASSWORD ? `"\${PASSWORD:?}"` : shellWord(word))).join(' ')}`,
-      );
+    : commands.map((words) => commandLine(cli, words));
   return step.restMs ? [...lines, `sleep ${Math.ceil(step.restMs / 1000)}`] : lines;
+}
+
+/** A password comes last, and goes through standard input, where other users cannot see it. */
+function commandLine(cli: string, words: readonly string[]): string {
+  const rest = words
+    .filter((word) => word !== PASSWORD)
+    .map(shellWord)
+    .join(' ');
+  return words.includes(PASSWORD)
+    ? `test -n "$PASSWORD" && printf %s "$PASSWORD" | ${cli} -x ${rest}`
+    : `${cli} ${rest}`;
 }

@@ -85,7 +85,7 @@ async function status(
       notChecked: plainGaps(gaps, inCommands),
     },
     [
-      `${SIGNS[health.level]} ${topology.name}: ${say(health.sentence)}`,
+      `${SIGNS[health.level]} ${topology.origin === 'address' ? '' : `${topology.name}: `}${say(health.sentence)}`,
       '',
       ...table(
         head,

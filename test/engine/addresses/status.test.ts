@@ -55,7 +55,8 @@ async function forward({ port }: PlainServer) {
   return `localhost:${wire.port}`;
 }
 
-const runAll = (commands: string[] = []) => execFileSync('sh', ['-ec', commands.join('\n')]);
+const runAll = (commands: string[] = [], env = {}) =>
+  execFileSync('sh', ['-ec', commands.join('\n')], { env: { ...process.env, ...env } });
 
 test('a cluster seen through one forwarded port raises no alarm until its nodes do', async () => {
   // Clients are sent to an address on which the nodes do not listen.
@@ -107,7 +108,7 @@ test('Sentinel is found from any server, by a user who may not run CONFIG', asyn
   }
   await sentinel.ask('SENTINEL', 'MONITOR', 'other', '127.0.0.1', (await servers.start()).port, 1);
   expect((await cli('status', `redis://${sentinel.address}`)).stderr).toContain(
-    'several masters: known: other, shop',
+    'several masters: other, shop',
   );
   expect((await status(`${sentinel.address}#other`)).roles).toEqual(['master', 'sentinel']);
 });
@@ -186,4 +187,23 @@ test('a wrong address, password, protocol or certificate gets its own error', as
     expect(stderr).not.toContain('s3cret');
   }
   expect((await cli('status', `rediss://${tls.address}`, ...own)).code).toBe(0);
+});
+
+test('a replica with an old password does not make its master look down, and the report’s commands cure it', async () => {
+  const master = await servers.start('requirepass s3cret', 'masterauth s3cret');
+  const replica = await servers.start(
+    'requirepass s3cret',
+    'masterauth old',
+    `replicaof 127.0.0.1 ${master.port}`,
+  );
+  const alone = await status(replica.address, ...PASSWORD);
+  expect([alone.code, alone.notChecked[0]?.input]).toEqual([1, 'everyNode']);
+  expect(alone.health.sentence).toContain(`${master.address} is master`);
+  const { stdout } = await cli('diagnose', `redis://${replica.address}`, ...PASSWORD, '--trust-announced');
+  expect(stdout).not.toContain('•••');
+  runAll(
+    stdout.split('\n').filter((line) => line.includes('redis-cli -h')),
+    { PASSWORD: 's3cret', REDISCLI_AUTH: 's3cret' },
+  );
+  await says(replica, ['INFO'], /master_link_status:up/);
 });

@@ -41,6 +41,7 @@ journey(
     ])
       expect(told).toContain(fact);
     expect(told).not.toContain(password);
+    expect(told).not.toContain('use strict');
 
     await workbench.chooseFromMenu(row, 'Show Node Logs');
     await seeOutput(workbench, /Ready\sto\saccept|finished\ssuccessfully/);

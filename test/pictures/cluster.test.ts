@@ -54,7 +54,7 @@ scene('a cluster: how it is, in dark and light; moving slots; mending', 'Dark Mo
   const unfold = finding.locator('button.unfold');
   if ((await unfold.getAttribute('aria-expanded')) === 'false') await unfold.click();
   await finding.getByRole('button', { name: 'Repair…' }).click();
-  await workbench.dialog(/.*/).waitFor();
+  await workbench.dialogDetails(/.*/);
   await take('fix-dark');
   await workbench.page.keyboard.press('Escape');
 });

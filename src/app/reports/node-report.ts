@@ -1,6 +1,7 @@
 import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { readFile } from '../../docker/files';
+import { withoutRelay } from '../../domain/create/loopback-relay';
 import { DATA_DIR } from '../../domain/create/plan-topology';
 import { describeNode } from '../../domain/describe';
 import { errorMessage, Failure } from '../../domain/failure';
@@ -259,7 +260,10 @@ function containerSections(container: ContainerDetails): Section[] {
           [text('Id'), shortId(container.Id)],
           [text('Image'), config.Image],
           [text('Image id'), shortId(container.Image.replace(/^sha256:/, ''))],
-          [text('Command'), maskCommand([container.Path ?? '', ...(container.Args ?? [])]).trim()],
+          [
+            text('Command'),
+            maskCommand(withoutRelay([container.Path ?? '', ...(container.Args ?? [])])).trim(),
+          ],
           [text('State'), state.Status],
           [text('Started'), when(state.StartedAt)],
           [text('Exited'), ended ? when(state.FinishedAt) : undefined],

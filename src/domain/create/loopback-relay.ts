@@ -76,6 +76,10 @@ export const relayingEntryPoint = (entryPoint: readonly string[]): string[] => [
   ...entryPoint,
 ];
 
+/** The command that such an entry point runs in the end; any other command as it is. */
+export const withoutRelay = (command: readonly string[]): string[] =>
+  command.slice(command.indexOf(RELAY) + 1);
+
 /** Whether the search module that comes with a server connects to the endpoints that nodes announce to clients. */
 export const bundlesAnnouncedSearch = (server: ServerVersion): boolean =>
   server.product === 'redis' && atLeast(server, 8, 0) && !atLeast(server, 8, 9);

@@ -49,11 +49,7 @@ journey(
     await workbench.openContainer('Redis Topologies');
     const row = rowOf(workbench, master.address).first();
     await row.waitFor();
-    expect((await workbench.offeredOn(row)).sort()).toEqual([
-      'Copy Diagnostics',
-      'Open Dashboard',
-      'Stop Watching',
-    ]);
+    expect((await workbench.offeredOn(row)).sort()).toEqual(['Export', 'Open Dashboard', 'Stop Watching']);
     await picture('4-reloaded');
     await workbench.chooseFromMenu(row, 'Stop Watching');
     await row.waitFor({ state: 'detached' });

@@ -12,7 +12,8 @@ test('a stopped node is forgotten though the engine does not tell its address', 
   const batch = async (commands: readonly (readonly string[])[]) =>
     commands.map((command) => {
       if (command[1] === 'NODES') return known;
-      if (command[1] === 'INFO') return 'cluster_state:ok';
+      if (command[1] === 'INFO')
+        return 'cluster_state:ok\ncluster_slots_assigned:16384\ncluster_current_epoch:1';
       told.push(command.join(' '));
       known = myself;
       return 'OK';

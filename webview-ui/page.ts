@@ -245,6 +245,10 @@ function firstStop(): HTMLElement | null | undefined {
 adoptStyle(root);
 registerToolkit();
 returnFocusAfterMenus();
+// After a dialog, VS Code gives the focus to the page, but to none of its elements.
+window.addEventListener('focus', () => {
+  if (document.activeElement === document.body) focusConsole();
+});
 onMeasured(render);
 onThemeChange(render);
 function take(raw: unknown): void {

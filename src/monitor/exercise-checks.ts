@@ -1,7 +1,10 @@
+import { info } from '../domain/console/entry';
 import { printReply, type TypedReply } from '../domain/console/print-reply';
 import { awaitedNodes, STEPS } from '../domain/exercise/progress';
 import { STEP_CHECKS } from '../domain/exercise/step-checks';
 import type { TopologySnapshot } from '../domain/snapshot';
+import { text } from '../domain/text';
+import { nodeAt } from '../domain/topology';
 import type { Reply } from '../redis/reply';
 import { type Monitor, transcriptOf } from './transcript';
 
@@ -19,6 +22,10 @@ export async function recordChecks(monitor: Monitor, topology: TopologySnapshot)
     const { on, command: line, fields } = STEP_CHECKS[id];
     for (const node of on(topology)) {
       const reply = await (await monitor.connectionTo(node.id)).run(line.split(' '));
+      const named =
+        id === 'failover' && Array.isArray(reply)
+          ? nodeAt(topology, String(reply[0]), Number(reply[1]))
+          : undefined;
       transcript.add({
         by: 'check',
         step,
@@ -26,6 +33,7 @@ export async function recordChecks(monitor: Monitor, topology: TopologySnapshot)
         line,
         state: 'done',
         reply: excerpt(reply, fields),
+        note: named && info(text('{0}', named.name)),
       });
     }
   }

@@ -118,6 +118,10 @@ journey(
     await learner.reach('Verify that keys are spread');
     for (const key of ['a', 'b', 'c']) await learner.typeMore(`SET ${key} 1`);
     await learner.said('Redirected').waitFor();
+    // After a dialog, typing goes on without a click.
+    await Promise.all([learner.typeMore('FLUSHALL'), workbench.answerDialog('FLUSHALL', 'Cancel')]);
+    await learner.dashboard.frame.locator('#console-input:focus').waitFor();
+    expect(await learner.typeMore('DBSIZE')).toBe('(integer) 1');
     await learner.finish();
     await learner.dashboard.inRail('End Exercise').click();
     await learner.part('h2').waitFor({ state: 'detached' });

@@ -115,7 +115,7 @@ function onKey(event: KeyboardEvent, node: NodeSnapshot, scene: Scene): boolean 
   const { key, ctrlKey, shiftKey, altKey, metaKey } = event;
   const { selectionStart, selectionEnd } = event.target as HTMLTextAreaElement;
   const interrupts = key === 'Escape' || (ctrlKey && key === 'c' && selectionStart === selectionEnd);
-  if (interrupts && (model.isRunning || model.waiting > 0)) model.cancel();
+  if (interrupts && (model.isRunning || model.isSending)) model.cancel();
   else if (interrupts && model.draft !== '') model.edit('');
   else if (ctrlKey || shiftKey || altKey || metaKey) return false;
   else if (key === 'Enter') {
@@ -140,6 +140,7 @@ function complete(node: NodeSnapshot, { console: model }: Scene): boolean {
 function hint(node: NodeSnapshot, { console: model }: Scene): string {
   const { draft, waiting } = model;
   if (waiting > 0) return t('Commands waiting for their turn: {0}', waiting);
+  if (model.isSending && draft === '') return t('Waiting for the reply…');
   if (draft.trim() === '') return t('Enter runs · Tab completes · ↑ recalls · Esc cancels');
   const list = model.commandsOf(node);
   const found = completions(list, draft).map((name) => name.split(' ').at(-1));

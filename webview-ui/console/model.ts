@@ -8,6 +8,7 @@ import {
 import { MASK } from '../../src/domain/mask';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
 import type { CallResult, ConsoleCall } from '../../src/protocol';
+import { t } from '../l10n';
 
 /** How long the diagram shows the way of a key, which says nothing about the present. ms */
 const MARKED_MS = 30_000;
@@ -39,6 +40,10 @@ export class ConsoleModel {
 
   get isRunning(): boolean {
     return this.entries.some(({ state }) => state === 'running');
+  }
+
+  get isSending(): boolean {
+    return this.queue.length > 0;
   }
 
   get waiting(): number {
@@ -113,7 +118,9 @@ export class ConsoleModel {
     for (let next = this.queue[0]; next; next = this.queue[0]) {
       const hasSucceeded = await this.call({ name: 'console', action: 'run', ...next });
       if (hasSucceeded !== undefined) this.queue.shift();
+      this.redraw();
       if (hasSucceeded || this.queue.length === 0) continue;
+      this.failure ??= t('The lines after the error were not sent, and are back in the input.');
       this.edit([...this.queue.splice(0).map(({ line }) => line), this.draft].filter(Boolean).join('\n'));
     }
   }

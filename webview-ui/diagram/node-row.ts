@@ -94,9 +94,12 @@ export function nodeRow(node: NodeSnapshot, scene: Scene): VNode {
       ),
     ),
     // The mark takes the place of a line, so that the card keeps its size.
-    ...(passed ? [...about.slice(0, -1), [passed]] : about).map((line, i) =>
-      el('div', { key: `line ${i}`, class: 'more' }, ...line),
-    ),
+    ...(passed
+      ? snapshot.exercise
+        ? [[passed], ...about.slice(1)]
+        : [...about.slice(0, -1), [passed]]
+      : about
+    ).map((line, i) => el('div', { key: `line ${i}`, class: 'more' }, ...line)),
   );
 }
 

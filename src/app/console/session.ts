@@ -160,7 +160,7 @@ export class ConsoleSession {
       ...(isFirstWrite
         ? [
             text(
-              '{0} was created elsewhere; this allows writes to it until you close its dashboard.',
+              '{0} was created elsewhere; this also allows later writes from this console.',
               topology.name,
             ),
           ]

@@ -45,18 +45,18 @@ function exerciseSection(
   appendix: ConsoleEntry[],
 ): Section {
   const steps = byStep(entries, STEPS[shape]);
-  const helped = steps.filter(({ sent }) => sent.some(({ by }) => by === 'lab')).length;
+  const helped = steps.flatMap(({ sent }, i) => (sent.some(({ by }) => by === 'lab') ? [i + 1] : []));
   const nodes = topology.nodes.filter(hasContainer);
   return {
     title: EXERCISES[shape].title,
     parts: [
       note(
-        helped > 0
+        helped.length > 0
           ? text(
-              'Steps done: {0} of {1}. Steps in which Do It for Me was used: {2}.',
+              'Steps done: {0} of {1}. Do It for Me was used in step {2}.',
               done,
               steps.length,
-              helped,
+              helped.join(', '),
             )
           : text('Steps done: {0} of {1}.', done, steps.length),
       ),
@@ -95,6 +95,12 @@ interface StepWork {
 
 const LOOKS = /^(info|role|get|dbsize|cluster +(nodes|info|slots)|sentinel +(ckquorum|master|get-master))\b/i;
 
+/** Whether a command only tries out what is there. Writing a key does, unless that is the step's task. */
+const triesOut = ({ line, path, reply }: ConsoleEntry, step: StepId): boolean =>
+  LOOKS.test(line) ||
+  (STEP_CHECKS[step].command !== 'DBSIZE' &&
+    (path !== undefined || /^\(error\) READONLY/.test(reply[0] ?? '')));
+
 function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[]): StepWork[] {
   const steps = ids.map((id): StepWork => ({ id, sent: [], checks: new Map() }));
   for (const entry of entries) {
@@ -102,7 +108,7 @@ function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[]): StepW
     const step = steps[index] ?? steps.at(-1);
     if (entry.by === 'check') step?.checks.set(entry.node, entry);
     // A step is ticked before the learner has looked at its result.
-    else if (step?.sent.length === 0 && LOOKS.test(entry.line)) (steps[index - 1] ?? step).sent.push(entry);
+    else if (step?.sent.length === 0 && triesOut(entry, step.id)) (steps[index - 1] ?? step).sent.push(entry);
     else step?.sent.push(entry);
   }
   return steps;
@@ -116,7 +122,11 @@ function stepParts(
 ): SectionPart[] {
   const { purpose, shows, fields } = STEP_CHECKS[id];
   const title = text('{0}. {1}', number, LESSONS[id].title);
-  const isUnrecorded = isDone && sent.every(({ line, state }) => state === 'failed' || LOOKS.test(line));
+  const checkedAt = Math.min(...[...checks.values()].map(({ at }) => at));
+  // Do It for Me records a command only once it has finished.
+  const after = sent.filter(({ at, by }) => by === 'user' && at > checkedAt);
+  const before = sent.filter((entry) => !after.includes(entry));
+  const isUnrecorded = isDone && before.every(({ line, state }) => state === 'failed' || LOOKS.test(line));
   const verdict = (): Text => {
     if (!isDone) return text('This step is not done.');
     if (checks.size === 0) return text('Check passed, but its replies were not recorded: {0}', shows);
@@ -135,14 +145,24 @@ function stepParts(
           ),
         ]
       : []),
-    { kind: 'lines', lines: sent.flatMap((entry) => entryLines(entry, appendix)) },
+    { kind: 'lines', lines: before.flatMap((entry) => entryLines(entry, appendix)) },
     note(verdict()),
-    { kind: 'lines', lines: [...checks.values()].flatMap((entry) => [commandOf(entry), ...entry.reply]) },
+    {
+      kind: 'lines',
+      lines: [...checks.values()].flatMap((entry) => [
+        commandOf(entry),
+        ...entry.reply,
+        ...(entry.note ? [remark(entry.note.what)] : []),
+      ]),
+    },
+    ...(after.length > 0 ? [note(text('After the check:'))] : []),
+    { kind: 'lines', lines: after.flatMap((entry) => entryLines(entry, appendix)) },
   ];
 }
 
 function entryLines(entry: ConsoleEntry, appendix: ConsoleEntry[]): Cell[] {
   const { reply, note, state } = entry;
+  const copies = (entry.path?.stops ?? []).filter(({ seen }) => seen === 'copied').map(({ node }) => node);
   const hasEscapes = reply.some((line) => line.includes('\\x'));
   const isLong = reply.length > SHORT.lines || reply.join('').length > SHORT.characters;
   return [
@@ -151,6 +171,9 @@ function entryLines(entry: ConsoleEntry, appendix: ConsoleEntry[]): Cell[] {
       ? [remark(text('The reply is in the appendix: {0}', `A${appendix.push(entry)}`))]
       : replyOf(entry)),
     ...(note && (note.tone === 'warning' || state === 'failed' || hasEscapes) ? [remark(note.what)] : []),
+    ...(copies.length > 0 && !LOOKS.test(entry.line)
+      ? [remark(text('Replicas that have the key: {0}', copies.join(', ')))]
+      : []),
   ];
 }
 

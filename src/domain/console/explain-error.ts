@@ -22,7 +22,17 @@ type Explanation = (rejected: Rejected) => Note | undefined;
 
 /** Why a command was rejected, and what to type instead; undefined if we know no more than the server says. */
 export function explainError(rejected: Rejected): Note | undefined {
-  for (const explain of [byCode, forShell, slots, replicate, address, wrongKindOfNode, sentinel, spelling]) {
+  for (const explain of [
+    byCode,
+    forShell,
+    notACommand,
+    slots,
+    replicate,
+    address,
+    wrongKindOfNode,
+    sentinel,
+    spelling,
+  ]) {
     const note = explain(rejected);
     if (note) return note;
   }
@@ -53,6 +63,15 @@ const byCode: Explanation = (rejected) => {
       return clusterDown(rejected);
     case 'READONLY': {
       const master = rootMaster(node, topology);
+      const own = masterOf(node, topology);
+      if (own && !observedRole(own))
+        return warning(
+          text(
+            '{0} is a replica, and its master {1} is not responding: start that, or wait for a failover.',
+            node.name,
+            own.name,
+          ),
+        );
       return warning(
         text('{0} is a replica, and only its master takes writes.', node.name),
         master === node ? undefined : master,
@@ -153,8 +172,10 @@ function clusterDown({ node, topology }: Rejected): Note {
 
 /** Lines that were copied from a tutorial, or typed with a Chinese input method. */
 const forShell: Explanation = ({ words, line, error, node, topology }) => {
+  if (line.endsWith(';') && /unknown|invalid|not an integer|syntax/i.test(error))
+    return warning(text('Commands end without a semicolon.'), node, line.replace(/[; ]+$/, ''));
   const plain = line.normalize('NFKC').replace(/[“”]/g, '"').replaceAll('。', '.');
-  if (plain !== line && /unknown (sub)?command|invalid|not an integer/i.test(error))
+  if (plain !== line && /unknown (sub)?command|invalid|not an integer|syntax|wrong number/i.test(error))
     return warning(
       text('The line has full-width characters or curly quotes, which a server takes literally.'),
       node,
@@ -171,6 +192,28 @@ const forShell: Explanation = ({ words, line, error, node, topology }) => {
     (port && meantNode(topology, port)) || node,
     rest,
   );
+};
+
+const notACommand: Explanation = ({ words, line, error, node, list }) => {
+  if (!/unknown command/i.test(error)) return undefined;
+  if (isCommand(words, 'HELP')) {
+    const found = findCommand(list, words.slice(1));
+    return warning(
+      found?.syntax
+        ? text('Usage: {0}', `${found.name} ${found.syntax}`)
+        : text('Begin to type a command: its subcommands and arguments appear below the input.'),
+    );
+  }
+  const isSetting = /^(requirepass|masterauth|maxmemory|appendonly|appendfsync|[a-z]+(-[a-z]+)+)$/i.test(
+    words[0] ?? '',
+  );
+  return isSetting && words.length === 2 && node.intended !== 'sentinel'
+    ? warning(
+        text('That looks like a line for redis.conf; a running server takes CONFIG SET.'),
+        node,
+        `CONFIG SET ${line}`,
+      )
+    : undefined;
 };
 
 const slots: Explanation = ({ words, error, node, topology, list }) => {
@@ -301,7 +344,7 @@ const sentinel: Explanation = ({ words, error, node }) => {
     );
   if (
     /unknown.*subcommand/i.test(error) &&
-    /^sentinel (down-after-milliseconds|failover-timeout|parallel-syncs) /i.test(words.join(' '))
+    /^sentinel (down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass) /i.test(words.join(' '))
   ) {
     const [, option = '', name = '', ...values] = words;
     return warning(

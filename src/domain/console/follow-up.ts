@@ -2,7 +2,7 @@ import { knows, sentinelNodes, viewsOf } from '../exercise/progress';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { masterOf, nodeAt, observedRole, rootMaster, sentinelsMaster } from '../topology';
-import { addressWords, wrongAddress } from './addresses';
+import { addressWords, isInLoop, wrongAddress } from './addresses';
 import { hasOption, isCommand, joinWords, type Typed } from './command-line';
 import { info, type Note, warning } from './entry';
 
@@ -95,6 +95,15 @@ const link: FollowUp = (now) => {
   )
     return {
       note: info(text('{0} has since been given another master.', node.name)),
+      patienceMs: DOUBTFUL_MS,
+    };
+  if (master !== node && isInLoop(node, topology))
+    return {
+      note: warning(
+        text('{0} is in a loop of replicas, with no master to take writes.', node.name),
+        node,
+        'REPLICAOF NO ONE',
+      ),
       patienceMs: DOUBTFUL_MS,
     };
   if (facts.syncInProgress)

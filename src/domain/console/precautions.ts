@@ -57,6 +57,12 @@ const CRASHES = subcommands('DEBUG', 'SEGFAULT PANIC OOM ASSERT RESTART CRASH-AN
 export function lossBy(typed: Typed): Text | undefined {
   const { words, node } = typed;
   const is = (...names: string[]): boolean => isCommand(words, ...names);
+  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  if (is('FLUSHALL', 'FLUSHDB') && facts?.role === 'replica' && facts.readOnly)
+    return text(
+      '{0} is a replica and refuses this, but would delete its keys if it became master meanwhile.',
+      node.name,
+    );
   if (is('FLUSHALL')) return text('It deletes all keys on {0} and its replicas.', node.name);
   if (is('FLUSHDB'))
     return text('It deletes all keys of the selected database on {0} and its replicas.', node.name);

@@ -1,20 +1,28 @@
-import { wrongAddress } from '../console/addresses';
+import { isInLoop, wrongAddress } from '../console/addresses';
 import type { TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { masterOf, observedRole } from '../topology';
-import { sentinelNodes, viewsOf } from './progress';
+import { masterOf, nodeAt, observedRole } from '../topology';
+import { currentStep, sentinelNodes, viewsOf } from './progress';
 
 /** What servers accept, and may be right elsewhere, but keeps a step of an exercise from being ticked. */
 export function obstacles(snapshot: TopologySnapshot): Text[] {
   const sentinels = sentinelNodes(snapshot).length;
   return snapshot.nodes.flatMap((node) => {
     const master = masterOf(node, snapshot);
+    if (master !== node && isInLoop(node, snapshot))
+      return text('{0} is in a loop of replicas, with no master to take writes.', node.name);
     if (master && master !== node && observedRole(master) === 'replica')
       return text(
         '{0} replicates {1}, which is itself a replica, instead of the master.',
         node.name,
         master.name,
       );
+    const [view] = viewsOf(node);
+    // In later steps, a failover looks like this for a moment.
+    const watched =
+      currentStep(snapshot) === 'monitor' && view && nodeAt(snapshot, view.masterIp, view.masterPort);
+    if (watched && observedRole(watched) === 'replica')
+      return text('{0} monitors {1}, which is a replica, instead of the master.', node.name, watched.name);
     return viewsOf(node)
       .filter(({ quorum }) => quorum > sentinels)
       .map(({ quorum }) =>

@@ -8,7 +8,11 @@ import { t } from '../localize';
 /** The consoles of open dashboards, by topology id. */
 const sessions = new Map<string, ConsoleSession>();
 
-const ask: Confirm = (title, remarks) => confirm({ title, remarks, lines: [] }, t('Run Command'));
+/** A dialog does not return the focus to a webview. */
+const askIn =
+  (context: CommandContext, topologyId: string): Confirm =>
+  (title, remarks) =>
+    confirm({ title, remarks, lines: [] }, t('Run Command')).finally(() => context.openDashboard(topologyId));
 
 /** @throws Failure */
 export async function runConsoleCall(
@@ -16,7 +20,8 @@ export async function runConsoleCall(
   topologyId: string,
   call: ConsoleCall,
 ): Promise<unknown> {
-  const session = sessions.get(topologyId) ?? new ConsoleSession(context, topologyId, ask);
+  const session =
+    sessions.get(topologyId) ?? new ConsoleSession(context, topologyId, askIn(context, topologyId));
   sessions.set(topologyId, session);
   switch (call.action) {
     case 'replay':

@@ -70,6 +70,11 @@ describe.each([
     await me.mend(0, 'hgetal h', 'the closest is HGETALL');
     await me.mend(0, 'GET\u3000a', 'full-width');
     await me.mend(0, 'docker exec -it x redis-cli -c get a', 'for a shell');
+    await me.mend(0, 'expire a 100;', 'semicolon');
+    await me.mend(0, 'set x “hello world”', 'curly quotes');
+    await me.mend(0, 'appendfsync no', 'redis.conf');
+    expect((await me.type(0, 'help get')).says).toBe('Usage: GET key');
+    expect((await me.type(0, 'config set masterauth •••')).says).toMatch(/^Not sent/);
   });
 
   test('cuts a large reply, and stays in step with the server', async () => {
@@ -138,6 +143,9 @@ describe.each([
     await me.type(0, 'FLUSHALL');
     expect(await onMaster('DBSIZE')).toBe(0);
   });
+
+  test('a master that follows its own replica is told how to end the loop', () =>
+    me.mend(0, `replicaof ${me.address(1)}`, 'in a loop'));
 });
 
 test('a server that was created elsewhere: the first write asks, and NOAUTH is explained', async () => {

@@ -105,6 +105,8 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
   await me.mend(1, `slaveof ${me.node(0).container?.ip} 1`, 'Despite the OK');
   await me.mend(2, `slaveof ${me.address(1)}`, 'itself a replica');
   await reach('monitor');
+  await app.sessions.main.flush();
+  await me.type(0, 'info keyspace');
   await me.mend(0, `sentinel monitor mymaster ${me.address(0)} 2`, 'Only sentinels');
   await me.mend(4, `sentinel monitor mymaster ${me.address(1)} 2`, 'which is a replica');
   expect(toChange('monitor')).toEqual(['sentinel-3']);
@@ -126,8 +128,9 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
   const report = await reportInNewWindow();
   mkdirSync('test-results', { recursive: true });
   writeFileSync('test-results/sentinel-report.md', report);
-  expect(report).toContain('Steps done: 5 of 6. Steps in which Do It for Me was used: 1.');
+  expect(report).toContain('Steps done: 5 of 6. Do It for Me was used in step 5.');
   expect(report).toContain('sentinel-3> sentinel set master quorum 2\n    (error) ERR No such master');
+  expect(report).toMatch(/Check passed.*After the check:.*info keyspace.*### 2/s);
   expect(report).toMatch(/5\. Bring the old master back \(with Do It for Me\).*docker start.*not done/s);
   expect(report.match(/^Check passed( \(replies shortened\))?:/gm)).toHaveLength(5);
 }, 240_000);

@@ -30,7 +30,7 @@ function windowWith(after: readonly TopologySnapshot[]) {
       return before;
     },
   };
-  return { monitor, context: { monitor, log: silentLog } as unknown as CommandContext };
+  return { monitor, context: { monitor, log: silentLog, sessions: {} } as unknown as CommandContext };
 }
 
 test('the cause of an interruption names only the nodes that were no masters before', async () => {

@@ -1,5 +1,5 @@
 // @module-tag docker
-import { afterEach, beforeEach, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { causesIn } from '../../../src/domain/findings/rule';
 import { ByHand } from '../discovery/by-hand';
 import { sentences, Watch } from './watch';
@@ -83,6 +83,22 @@ test('a sentinel that renames a command, and one with a password of its own', as
     `echo 'sentinel ${monitor}' >/data/s.conf; exec redis-sentinel /data/s.conf --requirepass own`,
   );
   await expectCause('sentinel-cannot-reach', 's1 cannot reach s2: it requires a login');
+});
+
+test('a master that lets nobody in', async () => {
+  await service('master', `${SERVER} --user default off`);
+  await service('replica', `${SERVER} --replicaof master 6379`);
+  await expectCause('no-user', 'of master has “user default off”');
+});
+
+test('a replica that would reject writes after a failover', async () => {
+  await service('master', SERVER);
+  await service('replica', `${SERVER} --replicaof master 6379 --min-replicas-to-write 1`);
+  await linked('replica');
+  await sentinel('s1', `monitor main ${await hand.ip('master')} 6379 1`);
+  await expectCause('failover-writes', 'replica would reject writes');
+  await hand.cli('replica', 'REPLICAOF', 'NO', 'ONE');
+  expect(await hand.cli('replica', 'SET', 'key', 'value')).toContain('NOREPLICAS');
 });
 
 test('a master that a client made a replica', async () => {

@@ -183,7 +183,7 @@ export class Truth {
     for (const [list, count] of Object.entries(expected)) {
       const reply = await this.#client.inside(service, 'SENTINEL', list, 'main');
       const peers = [...reply.matchAll(/^runid\n(.*)\nflags\n(.*)/gm)];
-      const well = peers.filter(([, id, flags = '']) => id && !/down|disconnected|failover/.test(flags));
+      const well = peers.filter(([, id, flags = '']) => id && !/[so]_down|disconnected|failover/.test(flags));
       if (new Set(well.map(([, id]) => id)).size < count)
         return `${list}: ${peers.map(([, , flags]) => flags).join(' ') || reply}`;
     }

@@ -8,6 +8,7 @@ import { isUrl } from '../domain/server-url';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { isTopologyFile } from '../domain/topology-file-name';
+import { workByAddress } from './addresses';
 import { type Invocation, perform, type Traits } from './invocation';
 
 /** The name or id that an argument stands for, which may be a topology file. @throws Failure */
@@ -80,7 +81,7 @@ export function performOn(
     wanted,
     async (invocation) =>
       isUrl(wanted) && takesUrl.has(command)
-        ? (await import('./addresses')).workByAddress(command, wanted, invocation, work)
+        ? workByAddress(command, wanted, invocation, work)
         : work(invocation, await topologyFor(invocation, wanted)),
     traits,
   );

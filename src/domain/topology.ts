@@ -181,12 +181,19 @@ export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Node
 }
 
 /**
- * The master that a silent node follows according to the other nodes of its cluster. Its labels cannot say: they keep
+ * The master that a silent node follows according to the other nodes. Its labels cannot say: they keep
  * the shard the node was created for, even after it moved to another.
  */
 function masterByHearsay(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const { nodes } = snapshot;
   if (node.answer.kind === 'data') return undefined;
+  const listing =
+    node.answer.kind === 'notAsked' &&
+    nodes.find(
+      ({ answer }) =>
+        answer.kind === 'data' && answer.replication.replicas?.some(({ ip, port }) => isAt(node, ip, port)),
+    );
+  if (listing) return rootMaster(listing, snapshot);
   for (const { answer } of nodes) {
     const view = answer.kind === 'data' ? answer.cluster : undefined;
     const masterId = view?.peers.find((p) =>

@@ -1,8 +1,11 @@
-// What diagnostics load once there is a topology to examine, so that it does not slow down the activation.
+// Loaded once there is a topology to examine, so that it does not slow down the activation. One import() for all of it keeps
+// the bundler from splitting it into many small files.
 export { doubtfulSlots } from '../domain/findings/cluster-views';
 export { ALL_RULES, evaluateNow, evaluateRules } from '../domain/findings/evaluate-rules';
 export { describeGaps, gapsIn } from '../domain/findings/inputs';
 export { openSlotsRule } from '../domain/findings/open-slots';
 export { settleTimeMs } from '../domain/findings/settling';
 export { asCommands } from '../domain/repair-commands';
+export { AddressSurvey } from './addresses/address-survey';
 export { gatherEvidence } from './collect-evidence';
+export { recordChecks } from './exercise-checks';

@@ -39,7 +39,7 @@ export class AddressMonitor extends EngineMonitor {
 
   /** A survey that has asked nobody yet. Pass it to {@link show}, or dispose of it. */
   async survey(access: AddressAccess): Promise<AddressSurvey> {
-    const { AddressSurvey } = await import('./address-survey');
+    const { AddressSurvey } = await import('../diagnosis-rules');
     const onAnswer = (): void => {
       this.#gathering ??= setTimeout(() => this.#publish(), GATHER_MS);
     };

@@ -7,6 +7,7 @@ import { topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import type { Scene } from '../../../webview-ui/scene';
 import { stretches } from '../../../webview-ui/slots/owners';
+import { master } from '../domain/observed';
 import { answering, changed, cluster, replication, replicaWith, rulesOf } from './broken';
 
 /** As discovery shows a node of another engine: the others mention it, but nobody here can ask it. */
@@ -63,4 +64,13 @@ test.each<[string, TopologySnapshot, string[], string]>([
   const outage = outageOf(t);
   expect(outage && render(outage.sentence)).toContain(sentence);
   expect(takeOver(t)).toBe('repair');
+});
+
+test('of two masters, a replica that was not asked is shown under the one that lists it', () => {
+  const t = changed(replication(), {
+    n0: answering(master(1, [])),
+    n1: answering(master(1, [[2, 1]])),
+    n2: elsewhere,
+  });
+  expect(topologyStructure(t).shards.find(({ replicas }) => replicas.length > 0)?.master?.name).toBe('n1');
 });

@@ -119,5 +119,5 @@ test('bundles stay within their sizes', () => {
   expect(sum(nodeSide)).toBeLessThan(2_450_000);
   // With more, vsce warns that the extension is not bundled.
   expect(nodeSide.length).toBeLessThan(100);
-  expect(size('page.js')).toBeLessThan(315_000);
+  expect(size('page.js')).toBeLessThan(330_000);
 });

@@ -88,7 +88,7 @@ export class ExerciseVolumes {
         .then(async () => {
           if (!topology?.exercise || !monitor.store.get(id)) return;
           await writeExercise(await monitor.connect(), topology, topology.exercise);
-          await (await import('./exercise-checks')).recordChecks(monitor, topology);
+          await (await import('./diagnosis-rules')).recordChecks(monitor, topology);
         })
         .catch((error: unknown) => monitor.log.warn(`progress of an exercise: ${errorMessage(error)}`));
     });

@@ -202,7 +202,13 @@ function body(
         'dl',
         { key: 'evidence', class: 'proof', 'aria-label': t('Evidence') },
         ...evidence.map(({ node, words }, i) =>
-          el('div', { key: `${i}` }, el('dt', {}, t('{0} reports', node)), el('dd', {}, words)),
+          // Words in parentheses are our own observation.
+          el(
+            'div',
+            { key: `${i}` },
+            el('dt', {}, words.startsWith('(') ? node : t('{0} reports', node)),
+            el('dd', {}, words),
+          ),
         ),
       ),
     el('p', { key: 'remedy', class: 'remedy' }, localize(advice)),

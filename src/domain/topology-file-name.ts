@@ -30,3 +30,6 @@ export function nameFromFile(path: string): string {
   const [file = '', folder = ''] = path.split(/[\\/]/).reverse();
   return toTopologyName(file.replace(ENDING, '') || folder || 'redis');
 }
+
+/** Scheme of documents that show a spec; the text is in the query of their URI, and its file in the fragment. */
+export const SPEC_SCHEME = 'redis-topology-spec';

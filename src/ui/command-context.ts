@@ -3,17 +3,10 @@ import type { Application } from '../app/application';
 import type { Document } from '../app/reports/document';
 import type { EngineSession, EngineSessions } from '../monitor/engine-sessions';
 import type { WantedView } from '../protocol';
-import type { Draft } from './wizard/draft';
-import type { Correction } from './wizard/wizard';
 
 /** Everything commands need on one engine. */
 export interface CommandContext extends Application {
   at(id: unknown): CommandContext;
-  /**
-   * Runs the wizard for a new topology, or only for the answer that turned out to be wrong; undefined if the user
-   * cancels.
-   */
-  askForTopology(correction?: Correction): Promise<Draft | undefined>;
   openDashboard(topologyId: string, wanted?: WantedView): void;
   inspect(nodeId: string): Promise<void>;
   followLogs(nodeId: string): void;
@@ -37,7 +30,7 @@ export interface CommandContext extends Application {
 export type Command = (context: CommandContext, args: readonly unknown[]) => Promise<void>;
 
 /** The part of the context that is the same on all engines. */
-type SharedContext = Omit<CommandContext, 'monitor' | 'timeline' | 'diagnostics' | 'at' | 'askForTopology'>;
+type SharedContext = Omit<CommandContext, 'monitor' | 'timeline' | 'diagnostics' | 'at'>;
 
 /** Creates the context for one engine; its `at` leads to the other engines. */
 export function contextOn(session: EngineSession, shared: SharedContext): CommandContext {
@@ -48,8 +41,6 @@ export function contextOn(session: EngineSession, shared: SharedContext): Comman
     monitor,
     timeline,
     diagnostics,
-    askForTopology: async (correction) =>
-      (await import('./wizard/wizard')).runWizard(monitor, shared.log, correction),
     at(id) {
       const there = sessions.of(id);
       return there === undefined || there === session ? here : contextOn(there, shared);

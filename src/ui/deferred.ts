@@ -1,6 +1,8 @@
 // What activation does without. One import() for all of it keeps the bundler from splitting it into many small files.
 
 export { TOOLS } from '../app/tools';
+export { problemsInFile } from '../domain/file-problems';
+export { readTopologyFile } from '../domain/topology-file';
 export { COMMANDS } from './commands/commands';
 export { undoInterruptedDrills } from './commands/drill';
 export { decideConflict } from './commands/repair';

@@ -9,7 +9,7 @@ export function reportFileProblems(): Disposable {
     const { uri } = document;
     if (!isTopologyFile(uri.path) || uri.scheme === 'git') return;
     // The parser and the schema would slow down the activation.
-    const { problemsInFile } = await import('../domain/file-problems');
+    const { problemsInFile } = await import('./deferred');
     if (document.isClosed) return;
     collection.set(
       uri,

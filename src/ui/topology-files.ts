@@ -12,7 +12,7 @@ import {
 import { fileMark } from '../app/file-mark';
 import { topologyCapabilities } from '../domain/capabilities';
 import { Failure } from '../domain/failure';
-import { FILE_GLOB } from '../domain/topology-file-name';
+import { FILE_GLOB, SPEC_SCHEME } from '../domain/topology-file-name';
 import type { EngineSessions } from '../monitor/engine-sessions';
 import { topologyOfFile } from '../monitor/known-topologies';
 import { type CommandId, MANAGE_TRUST } from './commands/command-ids';
@@ -54,13 +54,12 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     // here; they are reported when a lens is clicked.
     await Promise.allSettled(this.#sessions.all.map(({ monitor }) => monitor.connect()));
     // The parser and the schema would slow down the activation.
-    const { readTopologyFile } = await import('../domain/topology-file');
+    const { problemsInFile, readTopologyFile } = await import('./deferred');
     let name: string;
     try {
       name = readTopologyFile(document.getText(), document.fileName).name;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      const { problemsInFile } = await import('../domain/file-problems');
       return problemsInFile(document.getText(), document.fileName).length > 0
         ? [lens(t('This file has errors: Show Problems'), SHOW_PROBLEMS)]
         : [lens(failureSentence(error), '')];
@@ -89,9 +88,6 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
     this.#changed.dispose();
   }
 }
-
-/** Scheme of documents that show a spec; the text is in the query of their URI, and its file in the fragment. */
-export const SPEC_SCHEME = 'redis-topology-spec';
 
 export function registerSpecDocuments(): Disposable {
   return workspace.registerTextDocumentContentProvider(SPEC_SCHEME, {

@@ -8,7 +8,7 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { Command, CommandContext } from '../command-context';
 import { t } from '../localize';
 import type { Draft } from '../wizard/draft';
-import type { Correction } from '../wizard/wizard';
+import { type Correction, runWizard } from '../wizard/wizard';
 import { confirm } from './confirm';
 import { inform, offerCommand, offerPassword } from './inform';
 import { actOn } from './nodes';
@@ -30,7 +30,7 @@ export const createTopologyHere: Command = async (context) => {
 };
 
 async function askAndCreate(context: CommandContext, correction?: Correction): Promise<void> {
-  const draft = await context.askForTopology(correction);
+  const draft = await runWizard(context.monitor, context.log, correction);
   if (draft) await create(context, draft);
 }
 

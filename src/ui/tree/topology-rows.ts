@@ -261,6 +261,10 @@ function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnap
   };
 }
 
+/** None of its nodes was asked, so one of them may well be a master that responds. */
+const isUnknown = ({ master, replicas }: Shard): boolean =>
+  !master && replicas.every((node) => isUnasked(node) || node.answer.kind === 'pending');
+
 /** A master with its replicas below it, or a shard's nodes if none of them responds as master. */
 function shardRow(shard: Shard, topology: TopologySnapshot): Row {
   const replicas = shard.replicas.map((node) => replicaRow(node, topology));
@@ -346,7 +350,9 @@ function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
   if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
   const { shards, sentinels } = topologyStructure(topology);
   return [
-    ...shards.map((shard) => shardRow(shard, topology)),
+    ...shards.flatMap((shard) =>
+      isUnknown(shard) ? shard.replicas.map((node) => replicaRow(node, topology)) : shardRow(shard, topology),
+    ),
     ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
     ...(topology.joining ?? []).map((node) => joiningRow(node, topology)),
   ];

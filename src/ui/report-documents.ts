@@ -4,6 +4,7 @@ import { errorMessage, Failure } from '../domain/failure';
 import { text } from '../domain/text';
 import type { EngineSessions } from '../monitor/engine-sessions';
 import { failureSentence, localize, t } from './localize';
+import { showMarkdown } from './show-markdown';
 
 const INSPECT = 'inspect';
 
@@ -63,7 +64,7 @@ export class InspectDocuments implements vscode.TextDocumentContentProvider, vsc
     await monitor.connect();
     const found = monitor.store.findNode(nodeId);
     if (!found) return `${t('This node no longer exists.')}\n`;
-    const { nodeDocument, readNode } = await import('../app/reports/node-report');
+    const { nodeDocument, readNode } = await import('./deferred');
     const findings = await readNode(monitor, found.node);
     return markdownText(nodeDocument(found.node, found.topology, findings), localize);
   }
@@ -96,11 +97,3 @@ function reportText(uri: vscode.Uri): string {
 }
 
 const SCHEME = 'redis-topology';
-
-/** Opens a Markdown document rendered, or as text if the user has disabled VS Code's Markdown support. */
-export async function showMarkdown(uri: vscode.Uri): Promise<void> {
-  const document = await vscode.workspace.openTextDocument(uri);
-  if (vscode.extensions.getExtension('vscode.markdown-language-features'))
-    await vscode.commands.executeCommand('vscode.openWith', uri, 'vscode.markdown.preview.editor');
-  else await vscode.window.showTextDocument(document);
-}

@@ -12,7 +12,7 @@ import { text } from '../../domain/text';
 import type { Exercise } from '../../monitor/exercise-volumes';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
-import { showMarkdown } from '../report-documents';
+import { showMarkdown } from '../show-markdown';
 import { firstFolder, placeOf, writeChosenFile } from './chosen-files';
 import { pickTopology } from './pick';
 import { withNotificationProgress } from './progress';

@@ -182,12 +182,18 @@ export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T
   return [...groups.values()];
 }
 
+/** In place of all their ids, which would be too long to type. */
+const SEVERAL_NODES = 'nodes';
+
 /** One match for all the items, if there are any. */
 export function saidOnce<T>(items: readonly T[], matchOf: (items: readonly [T, ...T[]]) => Match): Match[] {
   const [first, ...more] = items;
   if (first === undefined) return [];
   return [
-    { ...matchOf([first, ...more]), ...(more.length > 0 && { parts: items.map((item) => matchOf([item])) }) },
+    {
+      ...matchOf([first, ...more]),
+      ...(more.length > 0 && { about: SEVERAL_NODES, parts: items.map((item) => matchOf([item])) }),
+    },
   ];
 }
 
@@ -266,5 +272,6 @@ export function currentFinding<F extends Finding>(found: readonly F[], id: strin
   if (exact) return exact;
   const [rule = ''] = id.split('/', 1);
   const about = new Set(id.slice(rule.length + 1).split(' '));
+  if (about.has(SEVERAL_NODES)) return found.find((f) => f.rule === rule);
   return found.find((f) => f.rule === rule && f.about.split(' ').some((word) => about.has(word)));
 }

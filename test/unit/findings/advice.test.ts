@@ -44,6 +44,7 @@ test('advice becomes an error when it stops a failover', () => {
 test('the id for one node still repairs that node alone', () => {
   const found = findingsOf(withoutVolumes);
   expect(found.map(({ what }) => render(what))).toEqual(['The data of n0, n1, n2 is not on a volume']);
+  expect(found[0]?.id).toBe('no-volume/nodes');
   for (const find of [findingToRepair, currentFinding])
     expect(find(found, 'no-volume/t/n1')?.remedy).toMatchObject({ repair: { nodes: ['t/n1'] } });
 });

@@ -101,8 +101,7 @@ function header(entry: TarFolder, size: number, kind: '0' | '5'): Buffer {
   writeOctal(block, entry.uid, 108, 8);
   writeOctal(block, entry.gid, 116, 8);
   writeOctal(block, size, 124, 12);
-  // The modification time is always 1970, so that this function needs no clock. Servers do not care.
-  writeOctal(block, 0, 136, 12);
+  writeOctal(block, Math.floor(Date.now() / 1000), 136, 12);
   block.write(' '.repeat(8), 148);
   block.write(kind, 156);
   block.write('ustar\x0000', 257);

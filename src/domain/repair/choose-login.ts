@@ -1,17 +1,19 @@
+const SOURCES = ['file', 'command', 'other'] as const;
+
 /** A password that occurs in a topology that was created elsewhere. */
 export interface KnownPassword {
   readonly password: string;
   /** SHA-256, as ACL LIST shows it. */
   readonly hash: string;
-  /** Whether the user's own configuration has it. If not, we were given it or asked a server for it. */
-  readonly isConfigured: boolean;
+  /** `other`: a variable, a Docker secret, a server's memory, or the user, who may want it in no file. */
+  readonly source: (typeof SOURCES)[number];
 }
 
 export interface LoginChoice {
   readonly user: string;
   readonly secret: KnownPassword;
-  /** Whether it may be written to a file. */
-  readonly mayBeSaved: boolean;
+  /** False for an administrator that serves for lack of another user. It is never saved. */
+  readonly isMeant: boolean;
 }
 
 /** A user of the master who may run the commands of the link. */
@@ -47,12 +49,14 @@ export function chooseLogin({ users, passwords, current, peerUsers }: LoginFacts
     ({ name, canWrite }) => name === 'default' || !canWrite,
   ];
   const meant = preferences.map((fits) => users.filter(fits)).find((some) => some.length > 0);
-  const ordered = [...own, ...passwords.filter(({ isConfigured }) => isConfigured), ...passwords];
+  const rank = (known: KnownPassword): number =>
+    (own.includes(known) ? 0 : SOURCES.length) + SOURCES.indexOf(known.source);
+  const ordered = [...passwords].sort((a, b) => rank(a) - rank(b));
   for (const { name, hashes } of (meant ?? users).toSorted(
     (a, b) => Number(a.canWrite) - Number(b.canWrite),
   )) {
     const secret = ordered.find(({ hash }) => hashes.includes(hash));
-    if (secret) return { user: name, secret, mayBeSaved: meant !== undefined && secret.isConfigured };
+    if (secret) return { user: name, secret, isMeant: meant !== undefined };
   }
   return undefined;
 }

@@ -7,7 +7,7 @@ import { configWords } from '../quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { render, type Text, text } from '../text';
 import { nodeAt } from '../topology';
-import { type ContainerChange, PASSWORD, type RepairPlan, type RepairStep } from './repair-plan';
+import { type ContainerChange, PASSWORD, type RepairPlan, type RepairStep, writesFile } from './repair-plan';
 
 /** What a server is configured by when its container starts. Contains secrets. */
 export interface ConfigSource {
@@ -43,10 +43,10 @@ export function lastingEdits(
     // An address is saved as it is now, whereas the user's file should have a name that lasts.
     const isSaved = ({ name }: Setting): boolean =>
       step?.kind === 'command' &&
-      step.savesTo !== undefined &&
+      writesFile(step) &&
       !step.obstacle &&
-      mountOf(step.savesTo, node)?.type === 'bind' &&
-      name !== 'replicaof';
+      mountOf(step.savesTo ?? source.file?.path ?? '', node)?.type === 'bind' &&
+      !/^(replicaof|sentinel (monitor|resolve-hostnames))/.test(name);
     const lines = settings
       .filter((setting) => !isSaved(setting))
       .flatMap((setting) => lineEdit(setting, node, source) ?? []);

@@ -157,6 +157,10 @@ export interface CommandStep extends OnNode {
   readonly obstacle?: SaveObstacle | undefined;
 }
 
+/** Whether a step is meant to change the user's configuration file. Sentinels save their own. */
+export const writesFile = ({ savesTo, commands }: CommandStep): boolean =>
+  savesTo !== undefined || changesOf(commands).some(({ name }) => name === 'sentinel');
+
 /** The settings that commands change. */
 export const changesOf = (commands: readonly RedisCommand[], password = PASSWORD): SettingChange[] =>
   commands.flatMap(([command, ...args]) => {

@@ -176,8 +176,17 @@ export function planRepoint(
   if (replicas.length === 0) return noRepair(text('None of these nodes is responding'));
   return plan(
     repair,
-    replicas.flatMap((n) => [...masterPasswordSteps(n, master), followStep(n, at)]),
+    replicas.flatMap((n) => [...masterPasswordSteps(n, master), followStep(n, byOwnName(n, master) ?? at)]),
   );
+}
+
+/** The master under the name that a replica already has for it, which outlasts an address. */
+function byOwnName({ answer }: NodeSnapshot, master: NodeSnapshot): NodeRef | undefined {
+  if (answer.kind !== 'data' || answer.replication.role !== 'replica') return undefined;
+  const { masterHost, masterPort } = answer.replication;
+  const isOnlyPortWrong =
+    masterPort !== master.port && master.evidence?.container?.names?.includes(masterHost);
+  return isOnlyPortWrong ? { ...nodeRef(master), ip: masterHost } : undefined;
 }
 
 export const followStep = (node: NodeSnapshot, master: NodeRef): CommandStep => ({

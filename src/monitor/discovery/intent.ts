@@ -45,6 +45,7 @@ export function intendedMaster(
   const fitting = masters.filter((s) => {
     if (s.asleep && !hasCrashed(s)) return false;
     if (isNamedMaster(s) || sharesHistory(s, from)) return true;
+    if (isInOwnNetwork(ip, from) && listensOn(s, port) && hasReplacedMaster(s, from)) return true;
     // Keys that this server did not supply came from another master.
     if (from.told?.kind === 'data' && from.told.server.keys > 0) return false;
     return isLocal || hasReplicas(s) || (inOneProject(s.row, from.row) && familyOf(s) === familyOf(from));
@@ -166,6 +167,16 @@ function sharesHistory({ told: master }: ServerRecord, { told: replica }: Server
   if (master?.kind !== 'data' || replica?.kind !== 'data') return false;
   const { replicationId, former } = master.replication;
   return [replicationId, former?.id].includes(replica.replication.replicationId);
+}
+
+/** Whether a master with a similar name started, with data, only after a replica had lost its own. */
+function hasReplacedMaster(master: ServerRecord, replica: ServerRecord): boolean {
+  if (master.told?.kind !== 'data' || replica.told?.kind !== 'data') return false;
+  const [{ keys, uptimeSeconds }, link] = [master.told.server, replica.told.replication];
+  const lostSeconds = (link.role === 'replica' && link.linkDownSeconds) || 0;
+  // Both count whole seconds, and were not asked at the same moment.
+  const isYounger = lostSeconds > 0 && uptimeSeconds <= lostSeconds + 2;
+  return isYounger && keys > 0 && familyOf(master) === familyOf(replica);
 }
 
 /** Whether a sentinel only remembers the port on which a replica used to listen. */

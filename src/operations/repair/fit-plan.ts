@@ -65,7 +65,7 @@ function withLogins(plan: RepairPlan, topology: TopologySnapshot, logins: LinkLo
     steps.push(fitted);
   }
   const remark = text(
-    'On {0}, this lasts until the next restart: the login that this tool uses is not written to a file.',
+    'On {0}, this lasts until the next restart: the password is not written to a file.',
     unwritten.join(', '),
   );
   return withRemarks({ ...plan, steps }, unwritten.length > 0 ? [remark] : []);
@@ -99,18 +99,21 @@ function withLogin(
   const facts = logins(node, master, masterName);
   const choice = chooseLogin(facts);
   const isKept = choice !== undefined && choice.secret.password === facts.current.password;
-  const mayBeSaved = !choice || isKept || choice.mayBeSaved;
-  // A sentinel saves whatever it is told. At a failover, it makes data nodes save all settings, requirepass included.
-  const wouldLeak = !mayBeSaved && (isSentinel || (shape === 'sentinel' && choice?.user !== 'default'));
-  const needsLogin = !isOpen(master) && facts.users.some(({ hashes }) => hashes.length > 0);
-  if (wouldLeak || (!choice && (needsLogin || (!isOpen(master) && !step.withPassword))))
-    return noRepair(
-      text('No node’s configuration has a login that {0} could use for {1}', node.name, master.name),
-      text('Set {0} and {1} in the configuration of {2}.', userOption, passwordOption, node.name),
-    );
   const user = choice?.user === 'default' ? undefined : choice?.user;
   // A sentinel does not tell its login, and forgets it with its master.
   const setsUser = user !== facts.current.user || (isSentinel && user !== undefined);
+  const keepsPassword = isKept && (setsUser || isSentinel);
+  const source = choice?.isMeant ? choice.secret.source : 'other';
+  const mayBeSaved = !choice || keepsPassword || source === 'file';
+  // A sentinel saves whatever it is told. At a failover, it makes data nodes save all settings, requirepass included.
+  const wouldLeak =
+    !mayBeSaved && source === 'other' && (isSentinel || (shape === 'sentinel' && user !== undefined));
+  const needsLogin = !isOpen(master) && facts.users.some(({ hashes }) => hashes.length > 0);
+  if (wouldLeak || (!choice && (needsLogin || (!isOpen(master) && !step.withPassword))))
+    return noRepair(
+      text('No configuration file has a login that {0} could use for {1}', node.name, master.name),
+      text('Set {0} and {1} in the configuration of {2}.', userOption, passwordOption, node.name),
+    );
   const login = [
     ...(setsUser ? [[...set, userOption, user ?? '']] : []),
     ...(isKept && setsUser && !isSentinel ? [] : [[...set, passwordOption, choice ? PASSWORD : '']]),
@@ -129,6 +132,7 @@ function withLogin(
 
 function withSaving(plan: RepairPlan, starts: ReadonlyMap<string, NodeStart>): RepairPlan {
   const unsaved: Unsaved[] = [];
+  const written = new Set<string>();
   const steps = plan.steps.map((step): RepairStep => {
     const start = starts.get(step.node.id);
     if (!start || !configures(step)) return step;
@@ -138,9 +142,12 @@ function withSaving(plan: RepairPlan, starts: ReadonlyMap<string, NodeStart>): R
     const obstacle = saveObstacle(start, changesOf(commands, step.password?.()));
     if (obstacle) unsaved.push({ node: step.node.name, obstacle });
     const writes = rewrites && start.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
+    if (!obstacle && start.path !== undefined) written.add(step.node.name);
     return { ...step, commands, obstacle, ...(writes && { savesTo: start.path }) };
   });
-  return withRemarks({ ...plan, steps }, unsavedRemarks(unsaved));
+  const notice = text('This is written to the configuration file of {0}.', [...written].join(', '));
+  const givesUp = [...plan.givesUp, ...(written.size > 0 ? [notice] : [])];
+  return withRemarks({ ...plan, steps, givesUp }, unsavedRemarks(unsaved));
 }
 
 const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({

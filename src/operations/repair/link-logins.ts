@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
+import { inspectContainer } from '../../docker/containers';
 import { readPlainFile } from '../../docker/files';
 import { type Directive, directivesIn, sentinelLines, usualName } from '../../domain/config/directives';
 import { REPLICA_COMMANDS, SENTINEL_COMMANDS, WRITE_COMMANDS } from '../../domain/evidence';
@@ -64,18 +65,28 @@ async function readSecrets(
   const acl = setting('aclfile')
     ? await readPlainFile(engine, containerId, posix.resolve(setting('dir'), setting('aclfile')))
     : undefined;
-  const directives = directivesIn([content, options, acl?.content.toString('utf8') ?? ''].join('\n'));
+  const directives = directivesIn(`${content}\n${acl?.content.toString('utf8') ?? ''}`);
+  const { Args } = await inspectContainer(engine, containerId);
+  const inOptions = directivesIn(options).flatMap(passwordsIn);
   const { login: found } = await readStartup(engine, containerId);
   const ours = await monitor.credentials.loginFor(engine, node, topology);
-  const known = (isConfigured: boolean, ...passwords: (string | undefined)[]): KnownPassword[] =>
-    passwords.flatMap((password) => (password ? { password, hash: hashOf(password), isConfigured } : []));
+  const known = (source: KnownPassword['source'], ...passwords: (string | undefined)[]): KnownPassword[] =>
+    passwords.flatMap((password) => (password ? { password, hash: hashOf(password), source } : []));
   return {
     node,
     ...settings,
-    directives,
+    directives: [...directives, ...directivesIn(options)],
     passwords: [
-      ...known(true, ...directives.flatMap(passwordsIn), found?.password),
-      ...known(false, setting('masterauth'), setting('requirepass'), ours?.password),
+      ...known('file', ...directives.flatMap(passwordsIn)),
+      ...known('command', ...inOptions.filter((password) => Args.some((word) => word.includes(password)))),
+      ...known(
+        'other',
+        ...inOptions,
+        found?.password,
+        setting('masterauth'),
+        setting('requirepass'),
+        ours?.password,
+      ),
     ],
     ours: ours && { name: ours.user ?? 'default', hashes: [hashOf(ours.password)], canWrite: true },
   };

@@ -17,6 +17,7 @@ import {
   type RepairPlan,
   type RepairStep,
   shownStep,
+  writesFile,
 } from '../../domain/repair/repair-plan';
 import { type KeyCounts, slotsToCount } from '../../domain/repair/settle-slots';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -126,6 +127,8 @@ async function doStep(
       const obstacle = await sendCommands(monitor, topology, step);
       if (obstacle && obstacle !== step.obstacle)
         remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
+      else if (!step.obstacle && topology.origin === 'discovered' && writesFile(step))
+        remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
       return;
     }
     case 'returnKeys':

@@ -86,3 +86,22 @@ test('a replica that was connected to the end is preferred to a stale one with m
   await project.cli('b', 'CONFIG', 'SET', 'masterauth', '');
   expect(await project.failOver('b')).toMatch(/-b is now master.*-stale is in the backup/);
 });
+
+test('a replica follows its master to a new container, instead of becoming a second one', async () => {
+  const project = await Project.create();
+  const [command, folder] = [`${SERVER} --dir /conf --appendonly yes`, await project.config('')];
+  await project.service('db-1', command, folder);
+  await project.service('db-2', `${SERVER} --replicaof ${await project.ip('db-1')} 6379`);
+  await project.says('db-1', 'SET old 1', /OK/);
+  await project.says('db-2', 'GET old', /1/);
+  await project.docker('stop', project.name('db-1'));
+  await project.docker('rm', '-v', project.name('db-1'));
+  project.notServers.push(project.name('takes-the-address'));
+  await project.service('takes-the-address', 'sleep 999');
+  await project.service('db-3', command, folder);
+  await project.says('db-3', 'SET new 2', /OK/);
+  await project.repair('db-2');
+  await project.says('db-2', 'GET new', /2/);
+  // Only the server's user can delete these.
+  await project.docker('exec', project.name('db-3'), 'rm', '-r', '/conf/appendonlydir');
+});

@@ -49,7 +49,7 @@ test('the administrator is not put in place of a user whose password is unknown'
   const before = 'replicaof a 6379\nmasteruser sync\nmasterauth typo\n';
   const read = await start(project, USERS, before);
   await project.logIn('b', ADMIN);
-  await expect(project.repair('b')).rejects.toThrow(/No node’s configuration has a login/);
+  await expect(project.repair('b')).rejects.toThrow(/No configuration file has a login/);
   expect(await read()).toBe(before);
   expect(await project.cli('b', 'CONFIG', 'GET', 'masterauth')).toMatch(/typo$/);
 });
@@ -58,7 +58,7 @@ test('a password that we were given connects the replica, but reaches no file, e
   const project = await Project.create();
   const read = await start(project, `user default on ${hashed('given')} ~* &* +@all`, 'replicaof a 6379\n');
   await project.logIn('b', { password: 'given' });
-  expect(await project.repair('b')).toMatch(/lasts until the next restart: the login/);
+  expect(await project.repair('b')).toMatch(/lasts until the next restart: the password/);
   await project.says('b', 'INFO replication', /link_status:up/);
   expect(await read()).toBe('replicaof a 6379\n');
   await project.failOver('b', { acceptLoss: true });
@@ -74,7 +74,7 @@ test.each([
   ['a start script', ['sh', '-c', 'cp /conf/server.conf my.conf; exec redis-server my.conf'], ''],
 ])('plan and result say that a restart undoes a repair: %s', async (reason, command, mode) => {
   const project = await Project.create();
-  await project.service('a', `${SERVER} --requirepass secret`);
+  await project.service('a', WITH_FILE, await project.config('requirepass secret'));
   const { mount } = await project.config('replicaof a 6379\n');
   await project.service('b', command, { mount: mount + mode });
   const { plans } = await planRepairs(project.app, (await project.look('b')).id, {});
@@ -137,4 +137,36 @@ test('a repair that times out says what is in its way', async () => {
   await expect(mender.mend(id, repair).finally(() => mender.dispose())).rejects.toThrow(
     /Timed out.*protected.mode/,
   );
+});
+
+test('a password that was in no file goes into none', async () => {
+  const project = await Project.create();
+  await project.service('a', `${SERVER} --requirepass secret`);
+  const file = await project.config('replicaof a 6379\n');
+  await project.service('b', WITH_FILE, file);
+  expect(await project.repair('b')).toContain('the password is not written to a file');
+  await project.says('b', 'INFO replication', /link_status:up/);
+  expect(await file.read()).toBe('replicaof a 6379\n');
+});
+
+test('a wrong port is corrected without replacing the host name', async () => {
+  const project = await Project.create();
+  const read = await start(project, 'port 6380', 'replicaof a 6379\n');
+  expect(await project.repair('b')).toContain('Saved in the configuration file');
+  expect(await read()).toBe('replicaof a 6380\n');
+  expect(
+    Number(await project.docker('exec', project.name('b'), 'stat', '-c', '%Y', '/conf/server.conf')),
+  ).toBeGreaterThan(0);
+});
+
+test('what a sentinel has saved in a mounted folder is not left for the user to edit', async () => {
+  const project = await Project.create();
+  await project.service('a', WITH_FILE, await project.config('requirepass current'));
+  const file = await project.config(
+    `sentinel monitor main ${await project.ip('a')} 6379 1\nsentinel auth-pass main old`,
+  );
+  await project.service('s', 'redis-sentinel /conf/server.conf', file);
+  const { edits } = await repairTopology(project.app, (await project.look('a')).id, {}, work());
+  expect(await file.read()).toContain('auth-pass main current');
+  expect(edits).toEqual([]);
 });

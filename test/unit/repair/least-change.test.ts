@@ -24,12 +24,12 @@ test.each([
 function choice(users: string[], known: string[], facts: Partial<LoginFacts> = {}): string | undefined {
   const chosen = chooseLogin({
     users: users.map((name) => ({ name, hashes: [name], canWrite: name !== 'sync' })),
-    passwords: known.map((password) => ({ password, hash: password, isConfigured: true })),
+    passwords: known.map((password) => ({ password, hash: password, source: 'file' })),
     current: {},
     peerUsers: [],
     ...facts,
   });
-  return chosen && `${chosen.user}${chosen.mayBeSaved ? '' : ', unsaved'}`;
+  return chosen && `${chosen.user}${chosen.isMeant ? '' : ', unsaved'}`;
 }
 
 test('a link keeps its user, or else its password, or else does as its peers do', () => {

@@ -32,7 +32,7 @@ journey(
       const two = 'redis-server --port 7001 --replicaof 127.0.0.1 7000 & redis-server --port 7000';
       await hand.run('two', ...net, IMAGE, 'sh', '-c', two);
       // In the same network, it would count as a replica of a-master with a wrong address.
-      const apart = ['--net', await hand.network('apart')];
+      const apart = ['--net', await hand.network('apart', '--internal')];
       await hand.run('orphan', ...apart, IMAGE, 'redis-server', '--replicaof', '10.255.255.1', '6400');
       const port = randomInt(40_000, 42_000);
       const conf = await hand.file('s.conf', `port ${port}\nsentinel monitor mymaster ${master} 6379 1\n`);

@@ -158,12 +158,7 @@ export class ConsoleSession {
       ...(loss ? [loss] : []),
       ...(stopping?.warnings ?? []),
       ...(isFirstWrite
-        ? [
-            text(
-              '{0} was created elsewhere; this also allows later writes from this console.',
-              topology.name,
-            ),
-          ]
+        ? [text('{0} was created elsewhere; this also allows later writes from this console.', topology.name)]
         : []),
     ];
     if (remarks.length === 0) return;

@@ -126,19 +126,17 @@ const sentinelWrongAddress: Rule = {
         why: text('They find replicas and each other only through the master, so there will be no failover.'),
         nodes: sentinels,
         evidence: [
-          ...lost
-            .slice(0, 1)
-            .flatMap(
-              ({ node: from, view }) =>
-                (master &&
-                  portMismatch({
-                    kind: 'monitoring',
-                    from,
-                    to: master,
-                    dialed: { host: view.masterIp, port: view.masterPort },
-                  })?.evidence) ??
-                [],
-            ),
+          ...lost.slice(0, 1).flatMap(
+            ({ node: from, view }) =>
+              (master &&
+                portMismatch({
+                  kind: 'monitoring',
+                  from,
+                  to: master,
+                  dialed: { host: view.masterIp, port: view.masterPort },
+                })?.evidence) ??
+              [],
+          ),
           ...lost.map(viewLine),
         ],
         remedy: master

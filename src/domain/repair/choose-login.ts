@@ -1,11 +1,11 @@
-const SOURCES = ['file', 'command', 'other'] as const;
+const SOURCES = ['file', 'container', 'other'] as const;
 
 /** A password that occurs in a topology that was created elsewhere. */
 export interface KnownPassword {
   readonly password: string;
   /** SHA-256, as ACL LIST shows it. */
   readonly hash: string;
-  /** `other`: a variable, a Docker secret, a server's memory, or the user, who may want it in no file. */
+  /** `container`: its command, a variable or a Docker secret. `other`: a server's memory, or the user, who may want it in no file. */
   readonly source: (typeof SOURCES)[number];
 }
 

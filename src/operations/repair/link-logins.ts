@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { inspectContainer } from '../../docker/containers';
 import { readPlainFile } from '../../docker/files';
 import { type Directive, directivesIn, sentinelLines, usualName } from '../../domain/config/directives';
 import { REPLICA_COMMANDS, SENTINEL_COMMANDS, WRITE_COMMANDS } from '../../domain/evidence';
@@ -66,7 +65,7 @@ async function readSecrets(
     ? await readPlainFile(engine, containerId, posix.resolve(setting('dir'), setting('aclfile')))
     : undefined;
   const directives = directivesIn(`${content}\n${acl?.content.toString('utf8') ?? ''}`);
-  const { Args } = await inspectContainer(engine, containerId);
+
   const inOptions = directivesIn(options).flatMap(passwordsIn);
   const { login: found } = await readStartup(engine, containerId);
   const ours = await monitor.credentials.loginFor(engine, node, topology);
@@ -78,15 +77,8 @@ async function readSecrets(
     directives: [...directives, ...directivesIn(options)],
     passwords: [
       ...known('file', ...directives.flatMap(passwordsIn)),
-      ...known('command', ...inOptions.filter((password) => Args.some((word) => word.includes(password)))),
-      ...known(
-        'other',
-        ...inOptions,
-        found?.password,
-        setting('masterauth'),
-        setting('requirepass'),
-        ours?.password,
-      ),
+      ...known('container', ...inOptions, found?.password),
+      ...known('other', setting('masterauth'), setting('requirepass'), ours?.password),
     ],
     ours: ours && { name: ours.user ?? 'default', hashes: [hashOf(ours.password)], canWrite: true },
   };

@@ -61,7 +61,17 @@ beforeAll(async () => {
     hand.run('locked', IMAGE),
     // Says a password where there is none.
     hand.run('open', '-e', 'REDIS_PASSWORD=not mine', IMAGE),
-    hand.run('orphan', IMAGE, 'redis-server', '--replicaof', '10.255.255.1', '6400'),
+    // Its attempts to connect must not leave this machine.
+    hand.run(
+      'orphan',
+      '--net',
+      await hand.network('closed', '--internal'),
+      IMAGE,
+      'redis-server',
+      '--replicaof',
+      '10.255.255.1',
+      '6400',
+    ),
     hand.run('host-a', '--net=host', IMAGE, 'redis-server', '--port', String(first)),
     hand.run(
       'host-b',
@@ -241,7 +251,7 @@ test('a master that is nowhere here is shown as that', () => {
   expect(hand.inShort(topology)).toEqual(['orphan replica', '10.255.255.1:6400 absent']);
   const ghost = topology.nodes[1];
   expect(ghost && render(nodeHealth(ghost, topology).sentence)).toBe(
-    'no container on this engine has its address',
+    'the other nodes do not reach it (not on this engine)',
   );
 });
 

@@ -68,9 +68,9 @@ export class ByHand {
     return this.docker('run', '-d', '--name', this.name(name), '--label', `t-found=${this.prefix}`, ...args);
   }
 
-  async network(name: string): Promise<string> {
+  async network(name: string, ...options: string[]): Promise<string> {
     const network = this.name(name);
-    await this.docker('network', 'create', network);
+    await this.docker('network', 'create', ...options, network);
     this.#networks.push(network);
     return network;
   }

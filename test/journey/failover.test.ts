@@ -49,6 +49,8 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   await seeRow(workbench, name, /healthy, .*2 of 2 replicas in sync; 3 of 3 sentinels agree/);
   await dashboard.drawn(old.name, `replica of ${master}`).waitFor();
   await dashboard.health('3 of 3 sentinels agree').waitFor();
+  // The chart appears only with traffic.
+  await dashboard.frame.getByRole('button', { name: 'Start Sample Traffic' }).first().click();
   await dashboard.frame.getByRole('img', { name: /^Outage of about [\d.]+ s/ }).waitFor();
   await picture('4-returned');
 

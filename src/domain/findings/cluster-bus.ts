@@ -111,7 +111,8 @@ function downLinks(snapshot: TopologySnapshot): DownLink[] {
   return snapshot.nodes.flatMap((to) => {
     const id = to.answer.kind === 'data' ? to.answer.cluster?.myId : undefined;
     const isWell = id !== undefined && strangers.length === 0 && entries.get(id)?.every(isReached);
-    if (isWell || !isRunning(to)) return [];
+    // A wrong announced address has a finding of its own.
+    if (isWell || !isRunning(to) || to.evidence?.misannounced) return [];
     return [...members, ...strangers].flatMap(({ node: from, view }): DownLink[] => {
       const peer = id ? peersById(view).get(id) : view.peers.find(({ ip, port }) => isAt(to, ip, port));
       if (from === to || (peer && isReached(peer))) return [];

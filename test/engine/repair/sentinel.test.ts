@@ -57,7 +57,7 @@ test('a sentinel that watches something else is told whom to watch, with its pas
   const [lost] = nodes('sentinel');
   if (!lost) throw new Error('a sentinel');
   await bed.run(lost, 'SENTINEL', 'REMOVE', name);
-  await bed.run(lost, 'SENTINEL', 'MONITOR', name, '192.0.2.1', '6379', '2');
+  await bed.run(lost, 'SENTINEL', 'MONITOR', name, lost.container?.ip ?? '', '1', '2');
   await bed.monitor.askAll(id);
   const said = await mender.mend(id, await found('masters-differ'));
   expect(said.join('\n')).toContain('auth-pass •••');
@@ -75,7 +75,7 @@ test('a sentinel that has been told to forget, and no more, is found: the repair
   const [lost] = nodes('sentinel');
   if (!lost) throw new Error('a sentinel');
   await bed.run(lost, 'SENTINEL', 'REMOVE', name);
-  await bed.run(lost, 'SENTINEL', 'MONITOR', name, '192.0.2.1', '6379', '2');
+  await bed.run(lost, 'SENTINEL', 'MONITOR', name, lost.container?.ip ?? '', '1', '2');
   await bed.monitor.askAll(id);
   const plan = agreed(await mender.plan(id, await found('masters-differ')));
   expect(plan.steps).toHaveLength(2);

@@ -1,6 +1,6 @@
 import { exitReport } from '../../docker/logs';
 import type { NodeRef } from '../../domain/failover/failover-plan';
-import { existing, Failure } from '../../domain/failure';
+import { existing, Failure, throwIfCancelled } from '../../domain/failure';
 import { evaluateNow } from '../../domain/findings/evaluate-rules';
 import type { OperationContext } from '../../domain/operation-context';
 import type { Condition } from '../../domain/repair/repair-plan';
@@ -41,6 +41,7 @@ export async function waitForCondition(
   };
   const end = Date.now() + withinMs;
   for (let explainAt = Date.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
+    throwIfCancelled(signal);
     const topology = await seen(context, topologyId);
     const lacking = lacks(topology);
     if (lacking === undefined) return;

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
 import { fileMark } from '../../../src/app/file-mark';
+import * as consequences from '../../../src/app/node-consequences';
 import { TopologyLocks } from '../../../src/app/topology-locks';
 import { Cancelled } from '../../../src/domain/failure';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
@@ -13,9 +14,6 @@ import { TopologyCodeLenses } from '../../../src/ui/topology-files';
 import { master, observed, topology } from '../domain/observed';
 import { answers, asked, filesElsewhere, taskProviders, workspace } from '../fake-vscode';
 
-// It inspects containers, which these engines do not have.
-vi.mock('../../../src/app/node-consequences', () => ({ consequencesOf: async () => ({ warnings: [] }) }));
-
 const folder = Uri.file('/work').with({ scheme: 'vscode-vfs', authority: 'github' });
 const file = Uri.joinPath(folder, 'orders.redis-topology.json');
 
@@ -23,6 +21,8 @@ const file = Uri.joinPath(folder, 'orders.redis-topology.json');
 let done: string[];
 let remembered: Map<string, unknown>;
 beforeEach(() => {
+  // It inspects containers, which these engines do not have. vi.mock would miss modules that an earlier file loaded.
+  vi.spyOn(consequences, 'consequencesOf').mockResolvedValue({ warnings: [] } as never);
   done = [];
   remembered = new Map();
   asked.length = 0;
@@ -31,6 +31,7 @@ beforeEach(() => {
   write({});
 });
 afterEach(() => {
+  vi.restoreAllMocks();
   workspace.isTrusted = true;
 });
 

@@ -34,7 +34,9 @@ for (const page of [
   pages[`docs/${page}.md`] = `${page}.md`;
 for (const [page, file] of Object.entries(pages))
   write(file, forPackage(readFileSync(page, 'utf8'), page, pages));
-write('main.js', `#!/usr/bin/env node\n${readFileSync(join(outdir, 'main.js'), 'utf8')}`);
+// From version 22.8 on, Node keeps what it has compiled for the next start, as it does for npm.
+const preamble = '#!/usr/bin/env node\n"use strict";require("node:module").enableCompileCache?.();';
+write('main.js', `${preamble}${readFileSync(join(outdir, 'main.js'), 'utf8')}`);
 // One copy of the code for both kinds of modules.
 write('library.mjs', `import library from './library.js';\n\nexport const { startTopology } = library;\n`);
 for (const types of ['library.d.ts', 'library.d.mts'])

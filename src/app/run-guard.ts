@@ -63,6 +63,7 @@ export async function underGuard<T>(
       name: `redis-topology-lab-run-${topology}`,
       image,
       script: UNTIL_ABANDONED,
+      networkDisabled: true,
       labels: { [LABEL.temporary]: topology },
     };
     const guard = await holdContainer(engine, held, begin, signal);

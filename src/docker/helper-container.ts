@@ -125,6 +125,8 @@ export interface HeldOptions {
   readonly user?: string;
   /** Whether it uses the network of the engine's host, instead of none. */
   readonly hostNetwork?: boolean;
+  /** Whether it needs not even a loopback address. The engine then starts it in half the time. */
+  readonly networkDisabled?: boolean;
   /** Lets {@link removeUnstarted} find the container. */
   readonly purpose?: string;
   readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
@@ -297,7 +299,8 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
   return { id, ...output, release, abandon: () => connection.destroy() };
 }
 
-function describe({ name, image, script, volume, labels, user, hostNetwork, purpose = '' }: HeldOptions) {
+function describe(options: HeldOptions) {
+  const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
   return {
     ...(name !== undefined && { name }),
     Image: image,
@@ -306,6 +309,7 @@ function describe({ name, image, script, volume, labels, user, hostNetwork, purp
     // Root can read and write the files of any user that the servers ran as.
     User: user ?? '0',
     Labels: { [LABEL.held]: purpose + randomUUID(), ...labels },
+    NetworkDisabled: networkDisabled === true,
     OpenStdin: true,
     StdinOnce: true,
     AttachStdin: true,

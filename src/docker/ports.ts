@@ -18,8 +18,12 @@ export function takenPorts(engine: Engine, signal?: AbortSignal): Promise<Set<nu
     const containers = await engine.docker.listContainers({ all: true, abortSignal });
     const ports = new Set<number>();
     for (const port of containers.flatMap((container) => container.Ports ?? [])) ports.add(port.PublicPort);
-    // The list includes ports of running containers only.
-    const stopped = containers.filter(({ State }) => State !== 'running' && State !== 'paused');
+    // The list includes ports of running containers only. Inspecting one that is starting waits for the start, so those
+    // that cannot have ports, such as the guard of this very run, are left out.
+    const stopped = containers.filter(
+      ({ State, HostConfig }) =>
+        State !== 'running' && State !== 'paused' && HostConfig?.NetworkMode !== 'none',
+    );
     for (let at = 0; at < stopped.length; at += TOGETHER) {
       const some = stopped.slice(at, at + TOGETHER);
       const wanted = await Promise.all(some.map(({ Id }) => wantedPorts(engine, Id, abortSignal)));

@@ -12,7 +12,6 @@ import { createContainer, inspectContainer, listTopologyContainers, stopContaine
 import type { Engine } from './engine';
 import { isNotFound } from './engine-errors';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from './labels';
-import { hostAddresses, networkAddresses } from './networks';
 
 interface HolderOptions {
   readonly topology: TopologyLabels;
@@ -28,7 +27,6 @@ export async function createHolder(
   { topology, image, network, ports, publishOn }: HolderOptions,
   signal: AbortSignal,
 ): Promise<string> {
-  const { subnet, gateway } = await networkAddresses(engine, network, signal);
   const options = {
     name: holderName(topology.name),
     image,
@@ -40,7 +38,7 @@ export async function createHolder(
       [LABEL.dataPorts]: ports.data.join(','),
       [LABEL.sentinelPorts]: ports.sentinels.join(','),
     },
-    network: { name: network, ip: hostAddresses(subnet, gateway)(0), aliases: [] },
+    network: { name: network, aliases: [] },
     publish: [...ports.data, ...ports.sentinels].map((port) => ({ port, hostIp: publishOn })),
   };
   return createContainer(engine, options, signal);

@@ -288,8 +288,7 @@ function introduce(redis: Redis, { clientName = OWN_CLIENT_NAME }: Target): void
  * @param connectMs how long the stream may take to become usable, ms
  */
 async function plainClient(stream: Duplex, connectMs: number): Promise<Redis> {
-  // Loaded on first use: it takes 10 ms, which activation can do without.
-  const { Redis } = await import('ioredis');
+  const { Redis } = await loadClient();
   return new Redis({
     Connector: connectorFor(stream),
     lazyConnect: true,
@@ -318,3 +317,6 @@ function connectorFor(stream: Duplex): RedisOptions['Connector'] {
     }
   } as never;
 }
+
+/** Loaded on first use, or while servers start: activation can do without it. */
+export const loadClient = (): Promise<{ readonly Redis: typeof Redis }> => import('ioredis');

@@ -4,7 +4,7 @@ import type { Engine } from '../../docker/engine';
 import { engineTrouble } from '../../docker/engine-errors';
 import { putFiles } from '../../docker/files';
 import { type TopologyLabels, writeTopologyLabels } from '../../docker/labels';
-import { createTopologyNetwork, hostAddresses } from '../../docker/networks';
+import { createPlainNetwork, createTopologyNetwork, hostAddresses } from '../../docker/networks';
 import { isHostPortFree, takenPorts } from '../../docker/ports';
 import { createHolder } from '../../docker/shared-network';
 import { assertChecks } from '../../domain/checks';
@@ -39,6 +39,7 @@ import { specProblems } from '../../domain/validate-spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { writeExercise } from '../../monitor/exercise-volumes';
 import type { NodeConnection } from '../../redis/connection';
+import type { NodeHandle } from '../node-handle';
 import { removeByLabel } from '../remove-topology';
 import { newAuthority, reachedAt } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
@@ -114,24 +115,33 @@ export async function createTopology(
   let proven = false;
   try {
     const network = { labels: { topology: id, name: spec.name, file }, encrypted: containers.encryptNetwork };
-    const [plan, start] = await allOrFirstError([
-      prepare(engine, { machines: places, unconnected }, network, spec, secrets, operation),
-      serverStartOf(engine, spec.image, operation.signal),
-    ]);
-    // Before the containers exist, so that no window sees them as a broken topology.
-    if (exercise) await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
-    if (sharesNetwork(spec)) {
-      const topology = { ...network.labels, machine: places[0] };
-      const ports = await sharedPorts(engine, plan.nodes);
-      const { publishOn } = containers;
-      await createHolder(
+    // The image is examined while the network is set up.
+    const start = serverStartOf(engine, spec.image, operation.signal);
+    const launch = async (): Promise<NodeHandle[]> => {
+      const plan = await prepare(
         engine,
-        { topology, image: spec.image, network: plan.network, ports, publishOn },
-        operation.signal,
+        { machines: places, unconnected },
+        network,
+        spec,
+        secrets,
+        operation,
       );
-    }
-    const launching = { ...plan, topologyId: id, file, start, containers, addition: undefined };
-    const nodes = await launchNodes(engine, launching, secrets, operation, connections);
+      // Before the containers exist, so that no window sees them as a broken topology.
+      if (exercise) await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
+      if (sharesNetwork(spec)) {
+        const topology = { ...network.labels, machine: places[0] };
+        const ports = await sharedPorts(engine, plan.nodes);
+        const { publishOn } = containers;
+        await createHolder(
+          engine,
+          { topology, image: spec.image, network: plan.network, ports, publishOn },
+          operation.signal,
+        );
+      }
+      const launching = { ...plan, topologyId: id, file, start, containers, addition: undefined };
+      return launchNodes(engine, launching, secrets, operation, connections);
+    };
+    const [nodes] = await allOrFirstError([launch(), start]);
     await checkNetwork(engine, nodes, [], operation);
     if (unconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
     else {
@@ -187,12 +197,17 @@ async function prepare(
   operation: OperationContext,
 ): Promise<Plan> {
   operation.step(text('Creating the network {0}', spec.name));
-  const [network, server] = await allOrFirstError([
-    createTopologyNetwork(
-      engine,
-      { name: spec.name, labels: writeTopologyLabels(labels), encrypted },
-      operation.signal,
-    ),
+  const network = { name: spec.name, labels: writeTopologyLabels(labels), encrypted };
+  const [address, server] = await allOrFirstError([
+    sharesNetwork(spec)
+      ? createPlainNetwork(engine, network).then(
+          () =>
+            (_node: number): string =>
+              HOST_NAME,
+        )
+      : createTopologyNetwork(engine, network, operation.signal).then(({ subnet, gateway }) =>
+          hostAddresses(subnet, gateway),
+        ),
     serverVersionOf(engine, spec.image, operation.signal),
   ]);
   if (spec.auth === 'users' && !knowsRules(server)) {
@@ -201,10 +216,7 @@ async function prepare(
       next: text('Choose an image with Redis 7.0 or later, or a password instead of users.'),
     });
   }
-  const address = hostAddresses(network.subnet, network.gateway);
-  const addresses = Array.from({ length: nodeCount(spec) }, (_, i) =>
-    sharesNetwork(spec) ? HOST_NAME : address(i),
-  );
+  const addresses = Array.from({ length: nodeCount(spec) }, (_, i) => address(i));
   return planTopology({
     id: labels.topology,
     spec,

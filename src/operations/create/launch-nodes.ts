@@ -5,7 +5,7 @@ import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files';
 import { writeNodeLabels } from '../../docker/labels';
 import { exitReport } from '../../docker/logs';
-import { networkAddresses } from '../../docker/networks';
+import { attachedNetworks, networkAddresses } from '../../docker/networks';
 import { writeVolumeLabels } from '../../docker/node-volumes';
 import { demandHolder } from '../../docker/shared-network';
 import { DATA_CONF, DATA_DIR, type PlannedNode } from '../../domain/create/plan-topology';
@@ -16,6 +16,7 @@ import { type Spec, sharesNetwork } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { type Reachable, serverTarget } from '../../monitor/server-target';
 import { NodeConnection } from '../../redis/connection';
+import { loadClient } from '../../redis/open-client';
 import type { NodeHandle } from '../node-handle';
 import { forEachLimit, settleAll } from '../wait';
 import { SERVER_GID, SERVER_UID, type ServerStart } from './inspect-image';
@@ -32,7 +33,7 @@ interface LaunchOptions {
   readonly image?: string | undefined;
   readonly network: string;
   readonly nodes: readonly PlannedNode[];
-  readonly start: ServerStart;
+  readonly start: ServerStart | Promise<ServerStart>;
   /** Resource limits of the containers, and the address their ports are published on. */
   readonly containers: ContainerSettings;
   /** Id of the addition to an existing topology; undefined when creating a topology. */
@@ -53,24 +54,35 @@ export async function launchNodes(
     ? (await demandHolder(engine, { topology: what.topologyId, name: what.spec.name }, operation.signal))
         .facts
     : undefined;
-  const sharedNetwork = holder && { holder: holder.name, ip: holder.ip };
   const publishedOn = holder?.publishedOn ?? what.containers.publishOn;
   let count = 0;
-  // A new holder starts while the first containers are created.
-  const holderUp =
-    holder?.state === 'created' ? startContainer(engine, holder.id, operation.signal) : Promise.resolve();
-  const launched = forEachLimit([...what.nodes], AT_A_TIME, async (node) => {
+  // A new holder starts while the containers are created, which then have no network to set up.
+  const holderUp = holder
+    ? startHolder(engine, holder, what.network, operation.signal)
+    : Promise.resolve(undefined);
+  const launched = forEachLimit(what.nodes, holder ? 2 * AT_A_TIME : AT_A_TIME, async (node) => {
     operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
     const id = await createNode(engine, what, node, holder?.id, operation.signal);
-    await holderUp;
+    const sharedNetwork = await holderUp;
     await startContainer(engine, id, operation.signal);
     const { address: ip, port: publishedPort, container: name } = node;
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
     const place = { ...node, container };
     members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate));
   });
-  await settleAll([holderUp, launched]);
+  await settleAll<unknown>([holderUp, launched, loadClient()]);
   return what.nodes.flatMap((node) => members.get(node) ?? []);
+}
+
+async function startHolder(
+  engine: Engine,
+  { id, name, state, ip }: ContainerFacts,
+  network: string,
+  signal: AbortSignal,
+): Promise<ContainerFacts['sharedNetwork']> {
+  if (state !== 'created') return { holder: name, ip };
+  await startContainer(engine, id, signal);
+  return { holder: name, ip: (await attachedNetworks(engine, id)).get(network)?.address };
 }
 
 /** A node's role in its topology, and how its server is reached. */
@@ -120,7 +132,8 @@ async function createNode(
   holder: string | undefined,
   signal: AbortSignal,
 ): Promise<string> {
-  const { spec, topologyId, network, start, containers } = what;
+  const { spec, topologyId, network, containers } = what;
+  const start = await what.start;
   const topology = { topology: topologyId, name: spec.name, file: what.file, machine: node.machine };
   const labels = writeNodeLabels({
     ...topology,

@@ -15,7 +15,7 @@ import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
 import { finishMigration as finish, undoMigration as undo } from '../operations/migration/close-migration';
 import { estimateMigration as estimate, slotHeat as heat } from '../operations/migration/estimate';
-import { moveSlots as move, spreadSlots } from '../operations/migration/move-slots';
+import { moveSlots as move } from '../operations/migration/move-slots';
 import type { Application } from './application';
 import { observingPrograms } from './programs';
 import { runOperation } from './run-operation';
@@ -57,18 +57,6 @@ export const moveSlots = (
       { budgetMs: app.blockBudgetMs(), ...(method && { method }) },
       own,
     ),
-  );
-
-/**
- * Gives every master of a cluster its share of the slots, including masters that have none. @throws Failure, Cancelled
- */
-export const rebalance = (
-  app: Application,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<MigrationResult> =>
-  run(app, topology, text('Rebalancing {0}', topology.name), operation, (own) =>
-    spreadSlots(app.monitor, app.migrations, topology.id, own, { budgetMs: app.blockBudgetMs() }),
   );
 
 /** Moves every open slot on to its target. @throws Failure, Cancelled */

@@ -5,6 +5,7 @@ import {
   type MoveMethod,
   migrationEnd,
 } from '../../domain/migration/migration-progress';
+import type { Move } from '../../domain/migration/moves';
 import { type NamedMigrationRequest, planMoves, resolveRequest } from '../../domain/migration/plan-migration';
 import { countSlots, formatSlots } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -35,33 +36,51 @@ export function proposeReshard(
   const plan = planMoves(topology, resolveRequest(topology, request));
   if (plan.kind === 'cannot')
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
-  const title = text('Move slots in {0}?', topology.name);
   if (plan.kind === 'nothing') {
     const nothing = { slotsMoved: 0, keysMoved: 0, tookMs: 0, longestCallMs: undefined, remarks: [] };
     return {
-      title,
+      title: text('Move slots in {0}?', topology.name),
       remarks: [plan.why],
       lines: [],
       estimate: async () => [],
       run: async () => ({ outcome: 'done', ...nothing, summary: text('Nothing was moved. {0}', plan.why) }),
     };
   }
+  return proposeMoves(app, topology, plan.moves);
+}
+
+/**
+ * The same for moves that the user has chosen.
+ * @param options `shownRanges`: how many ranges of slots a line names
+ */
+export function proposeMoves(
+  app: Application,
+  topology: TopologySnapshot,
+  moves: readonly Move[],
+  { method, shownRanges }: { readonly method?: MoveMethod; readonly shownRanges?: number } = {},
+): ReshardProposal {
   const name = (id: string): string => findNodeByName(topology, id).name;
   return {
-    title,
+    title: text('Move slots in {0}?', topology.name),
     remarks: [],
-    lines: plan.moves.map(({ from, to, slots }) =>
-      text('{0} slots from {1} to {2}: {3}', countSlots(slots), name(from), name(to), formatSlots(slots)),
+    lines: moves.map(({ from, to, slots }) =>
+      text(
+        '{0} slots from {1} to {2}: {3}',
+        countSlots(slots),
+        name(from),
+        name(to),
+        formatSlots(slots, shownRanges),
+      ),
     ),
     async estimate() {
-      const { keys, bytes, estimateMs } = await estimateMigration(app, topology.id, plan.moves);
+      const { keys, bytes, estimateMs } = await estimateMigration(app, topology.id, moves);
       return [
         text('{0} keys ({1}), about {2}', formatCount(keys), formatBytes(bytes), formatDuration(estimateMs)),
       ];
     },
-    check: (operation) => checkMoves(app.monitor, topology, plan.moves, operation),
+    check: (operation) => checkMoves(app.monitor, topology, moves, operation),
     async run(operation) {
-      const result = await moveSlots(app, topology, plan.moves, undefined, operation);
+      const result = await moveSlots(app, topology, moves, method, operation);
       return { ...result, summary: migrationEnd(result) };
     },
   };

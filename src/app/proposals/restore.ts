@@ -63,14 +63,18 @@ export async function proposeImport(
 }
 
 /** Plans a new topology like the one that a backup was taken from, with its data. @throws Failure */
-export function proposeRestoreAsNew(app: Application, name: string, backup: Backup): Proposal<Text> {
+export function proposeRestoreAsNew(
+  app: Application,
+  name: string,
+  backup: Backup,
+): Proposal<{ readonly id: string; readonly what: Text }> {
   if (!backup.spec)
     throw new Failure(text('The backup "{0}" is of servers that were created elsewhere', backup.name), {
       next: text('Create a topology, then restore the backup into it.'),
     });
   return {
     ...proposeCreation(app, { ...backup.spec, name }),
-    run: async (operation) => (await restoreAnew(app, backup, name, operation)).what,
+    run: (operation) => restoreAnew(app, backup, name, operation),
   };
 }
 

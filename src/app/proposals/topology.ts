@@ -36,6 +36,7 @@ export function withChosenPassword(fields: object, password: string | undefined)
 /**
  * Plans a new topology on the next free ports. Its result is the topology's id.
  * @param password generated if it is needed and omitted
+ * @param placed if the user chose its ports, which then stay as they are, and its machines
  * @throws Failure
  */
 export function proposeCreation(
@@ -43,6 +44,7 @@ export function proposeCreation(
   spec: Spec,
   password?: string,
   seed?: Seed,
+  placed?: { readonly machines: readonly string[] | undefined },
 ): Proposal<string> {
   const problem = password === undefined ? undefined : passwordProblem(password);
   if (problem) throw new Failure(text('{0} cannot be created', spec.name), { next: problem });
@@ -51,9 +53,8 @@ export function proposeCreation(
     ...creationSummary(spec, app.monitor.containerSettings().publishOn, seed),
     async run(operation) {
       const loadData = await prepareSeed(app, seed);
-      return createTopology(app, await withFreePorts(app, spec), password, operation, undefined, {
-        loadData,
-      });
+      const withPorts = placed ? spec : await withFreePorts(app, spec);
+      return createTopology(app, withPorts, password, operation, placed?.machines, { loadData });
     },
   };
 }

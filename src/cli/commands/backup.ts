@@ -143,7 +143,7 @@ async function list(invocation: Invocation): Promise<void> {
 /** @returns false without --yes, so that a script that forgot it does not go on with the old data */
 async function replaceData(
   invocation: Invocation,
-  proposal: Proposal<Text>,
+  proposal: Proposal<Text | { readonly what: Text }>,
   result: object,
 ): Promise<boolean> {
   const { out, operation, options } = invocation;
@@ -151,7 +151,8 @@ async function replaceData(
     showPlans(invocation, await checked(invocation, proposal));
     return options.dryRun === true;
   }
-  const summary = say(await proposal.run(operation));
+  const done = await proposal.run(operation);
+  const summary = say('what' in done ? done.what : done);
   out.result({ ...result, summary }, summary);
   return true;
 }

@@ -98,9 +98,6 @@ export interface NamedMigrationRequest {
   readonly slots?: number;
 }
 
-/** rebalance: allowed deviation from the fair share in percent, the default of the dashboard's form. */
-const THRESHOLD_PERCENT = 2;
-
 /** @throws Failure that names the missing field or the unknown node */
 export function resolveRequest(
   topology: TopologySnapshot,
@@ -118,7 +115,7 @@ export function resolveRequest(
       return { kind: 'drain', from: one, includeEmpty: false };
     }
     case 'rebalance':
-      return { kind: 'rebalance', weights: {}, thresholdPercent: THRESHOLD_PERCENT, includeEmpty: true };
+      return { kind: 'rebalance', weights: {}, thresholdPercent: DEFAULT_THRESHOLD, includeEmpty: true };
     default:
       throw missing('how');
   }

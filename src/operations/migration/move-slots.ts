@@ -3,7 +3,6 @@ import { formatCount } from '../../domain/format';
 import { chooseMethod } from '../../domain/migration/migration-method';
 import type { MigrationResult, MoveMethod } from '../../domain/migration/migration-progress';
 import { type Move, movesProblem } from '../../domain/migration/moves';
-import { DEFAULT_THRESHOLD, planMoves } from '../../domain/migration/plan-migration';
 import type { OperationContext } from '../../domain/operation-context';
 import { countSlots, eachSlot } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
@@ -129,27 +128,3 @@ export const slotTransfers = (
     slots,
     kind,
   }));
-
-/**
- * Distributes the slots evenly over all masters, including those without any.
- * @throws Failure, also when they are already balanced; when cancelled, no slot is left open
- */
-export async function spreadSlots(
-  monitor: EngineMonitor,
-  migrations: Migrations,
-  topologyId: string,
-  operation: OperationContext,
-  options: MoveOptions = {},
-): Promise<MigrationResult> {
-  const topology = await monitor.query(topologyId);
-  const request = {
-    kind: 'rebalance',
-    weights: {},
-    thresholdPercent: DEFAULT_THRESHOLD,
-    includeEmpty: true,
-  } as const;
-  const plan = planMoves(topology, request);
-  if (plan.kind !== 'move')
-    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
-  return moveSlots(monitor, migrations, topologyId, plan.moves, options, operation);
-}

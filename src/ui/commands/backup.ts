@@ -1,7 +1,7 @@
 import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
-import { createBackup, deleteBackups, restoreAnew } from '../../app/backup';
+import { createBackup, deleteBackups } from '../../app/backup';
 import type { Proposal } from '../../app/proposals/proposal';
-import { proposeRestore } from '../../app/proposals/restore';
+import { proposeRestore, proposeRestoreAsNew } from '../../app/proposals/restore';
 import { type BackupList, listBackups } from '../../docker/volumes';
 import {
   type Backup,
@@ -105,10 +105,8 @@ async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
     },
   });
   if (name === undefined) throw new Cancelled();
-  const title = t('Creating {0}', name.trim());
-  const { id, what } = await runWithProgress(context, title, (operation) =>
-    restoreAnew(context, backup, name.trim(), operation),
-  );
+  const { run } = proposeRestoreAsNew(context, name.trim(), backup);
+  const { id, what } = await runWithProgress(context, t('Creating {0}', name.trim()), run);
   const { log, reveal } = context;
   if (backup.spec?.auth === 'none') inform(log, localize(what));
   else inform(log, `${localize(what)}. ${newPasswordNote()}`, offerPassword(id));

@@ -1,5 +1,6 @@
 import { window } from 'vscode';
-import { finishMigration, moveSlots, rebalance, undoMigration } from '../../app/migration';
+import { finishMigration, undoMigration } from '../../app/migration';
+import { proposeMoves, proposeReshard, type Resharded } from '../../app/proposals/reshard';
 import { Failure } from '../../domain/failure';
 import {
   type MigrationResult,
@@ -10,10 +11,9 @@ import {
 import { planMoveBack } from '../../domain/migration/move-back';
 import { type Move, movesProblem } from '../../domain/migration/moves';
 import type { OperationContext } from '../../domain/operation-context';
-import { countSlots, formatSlots } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { findNodeByName, observedRole } from '../../domain/topology';
+import { observedRole } from '../../domain/topology';
 import type { MoveForm } from '../../protocol';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
@@ -75,10 +75,11 @@ export const undoMigrationCommand: Command = async (from, args) => {
 };
 
 /** Gives every master of a cluster its share of the slots, including masters that have none, and shows the progress. */
-export const rebalanceOnto = (context: CommandContext, topology: TopologySnapshot): Promise<void> =>
-  showMigration(context, topology, t('Rebalancing {0}', topology.name), (operation) =>
-    rebalance(context, topology, operation),
-  );
+export async function rebalanceOnto(context: CommandContext, { id }: TopologySnapshot): Promise<void> {
+  const topology = await context.monitor.query(id);
+  const { run } = proposeReshard(context, topology, { how: 'rebalance' });
+  await showMigration(context, topology, t('Rebalancing {0}', topology.name), run);
+}
 
 /**
  * Starts moving slots and returns. The notification and the dashboard show the progress.
@@ -93,15 +94,10 @@ export async function startMoving(
   const topology = await context.monitor.query(topologyId);
   const problem = movesProblem(topology, moves);
   if (problem) throw new Failure(problem);
+  const { run } = proposeMoves(context, topology, moves, { method });
   // Not awaited: `runCommand` reports every failure to the user and never throws.
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], () =>
-    showMigration(
-      context,
-      topology,
-      t('Moving slots in {0}', topology.name),
-      (operation) => moveSlots(context, topology, moves, method, operation),
-      { fromDashboard: true },
-    ),
+    showMigration(context, topology, t('Moving slots in {0}', topology.name), run, { fromDashboard: true }),
   );
 }
 
@@ -113,16 +109,7 @@ export function moveBack(context: CommandContext, topologyId: string, done: read
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], async () => {
     const topology = await context.monitor.query(topologyId);
     const moves = planMoveBack(topology, done);
-    const nameOf = (id: string): string => findNodeByName(topology, id).name;
-    const lines = moves.map(({ from, to, slots }) =>
-      text(
-        '{0} slots from {1} to {2}: {3}',
-        countSlots(slots),
-        nameOf(from),
-        nameOf(to),
-        formatSlots(slots, SHOWN_RANGES),
-      ),
-    );
+    const { lines } = proposeMoves(context, topology, moves, { shownRanges: SHOWN_RANGES });
     const remarks = [text('They move with the keys that they have now.')];
     await confirm({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
     await startMoving(context, topologyId, moves, undefined);
@@ -138,7 +125,7 @@ async function showMigration(
   context: CommandContext,
   topology: TopologySnapshot,
   title: string,
-  act: (operation: OperationContext) => Promise<MigrationResult>,
+  act: (operation: OperationContext) => Promise<MigrationResult | Resharded>,
   { fromDashboard = false } = {},
 ): Promise<void> {
   const { migrations } = context;
@@ -151,5 +138,6 @@ async function showMigration(
   });
   // The activity has the outcome, in the place where the form was.
   if (fromDashboard && result.remarks.length === 0) return;
-  void window.showInformationMessage([migrationEnd(result), ...result.remarks].map(localize).join(' '));
+  const summary = 'summary' in result ? result.summary : migrationEnd(result);
+  void window.showInformationMessage([summary, ...result.remarks].map(localize).join(' '));
 }

@@ -1,5 +1,5 @@
-import { createTopology, finishTopology } from '../../app/create';
-import { proposeRemoval } from '../../app/proposals/topology';
+import { finishTopology } from '../../app/create';
+import { proposeCreation, proposeRemoval } from '../../app/proposals/topology';
 import { listBackups } from '../../docker/volumes';
 import { capabilities, startableNodes } from '../../domain/capabilities';
 import { errorMessage, Failure } from '../../domain/failure';
@@ -9,7 +9,7 @@ import type { Command, CommandContext } from '../command-context';
 import { t } from '../localize';
 import type { Draft } from '../wizard/draft';
 import { type Correction, runWizard } from '../wizard/wizard';
-import { confirm } from './confirm';
+import { confirm, runWithProgress } from './confirm';
 import { inform, offerCommand, offerPassword } from './inform';
 import { actOn } from './nodes';
 import { chooseEngine, pickTopology } from './pick';
@@ -37,9 +37,9 @@ async function askAndCreate(context: CommandContext, correction?: Correction): P
 async function create(context: CommandContext, draft: Draft): Promise<void> {
   const { log } = context;
   const { spec, password, machines } = draft;
-  const id = await withNotificationProgress(log, t('Creating {0}', spec.name), true, (operation) =>
-    createTopology(context, spec, password, operation, machines),
-  ).catch((error: unknown) => {
+  // The wizard has shown what is created.
+  const { run } = proposeCreation(context, spec, password, undefined, { machines });
+  const id = await runWithProgress(context, t('Creating {0}', spec.name), run).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     throw new FailedAfterAnswers(error, {
       retry: () => create(context, draft),

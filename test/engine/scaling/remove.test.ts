@@ -1,13 +1,14 @@
 import { afterAll, expect, test } from 'vitest';
 import { describeShape } from '../../../src/domain/describe';
 import { nodeRef } from '../../../src/domain/failover/failover-plan';
+import { planMoves, resolveRequest } from '../../../src/domain/migration/plan-migration';
 import type { RemovalWay } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { killNodes } from '../../../src/operations/lifecycle';
-import { spreadSlots } from '../../../src/operations/migration/move-slots';
+import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
@@ -53,7 +54,10 @@ onEveryServer('valkey/valkey:9.1', (image) => {
         await prepareAddition(bed.monitor, t.id, { kind: 'shard', replicas: 1 }),
         work(),
       );
-      const spread = await spreadSlots(bed.monitor, migrations, t.id, work());
+      const grown = await bed.monitor.query(t.id);
+      const plan = planMoves(grown, resolveRequest(grown, { how: 'rebalance' }));
+      if (plan.kind !== 'move') throw new Error('slots to move');
+      const spread = await moveSlots(bed.monitor, migrations, t.id, plan.moves, {}, work());
       expect(spread.outcome).toBe('done');
       expect(spread.slotsMoved).toBeGreaterThan(3900);
       const [first] = topologyStructure(bed.get(t.id)).shards;

@@ -267,6 +267,7 @@ function figures(scene: Scene): VNode {
     .map(({ answer }) => answer);
   const sum = (of: readonly Data[], read: (server: Data['server']) => number) =>
     of.reduce((total, { server }) => total + read(server), 0);
+  const memories = all.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = responding.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
   return el(
     'dl',
@@ -275,7 +276,7 @@ function figures(scene: Scene): VNode {
       cell(t('Commands'), t('{0}/s', number(sum(masters, (s) => s.opsPerSecond))), '', totalSparkline(scene)),
     lags.length > 0 && cell(t('Lag'), formatBytes(Math.max(...lags))),
     masters.length > 0 && cell(t('Keys'), number(sum(masters, (s) => s.keys))),
-    all.length > 0 && cell(t('Memory'), formatBytes(sum(all, (s) => s.usedMemory))),
+    memories.length > 0 && cell(t('Memory'), formatBytes(memories.reduce((a, b) => a + b))),
     all.length > 0 && cell(t('Clients'), number(sum(all, (s) => s.connectedClients))),
     // A learner would take it for the address at which the nodes reach each other.
     !isBeingWired(snapshot) && address(scene),

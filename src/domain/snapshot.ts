@@ -68,10 +68,10 @@ export interface ServerFacts {
   readonly version: string;
   readonly product: 'redis' | 'valkey';
   readonly runId: string;
-  readonly uptimeSeconds: number;
+  readonly uptimeSeconds: number | undefined;
   readonly loading: boolean;
   /** Bytes. */
-  readonly usedMemory: number;
+  readonly usedMemory: number | undefined;
   /** Bytes; 0: no limit. */
   readonly maxMemory: number;
   /** In a node's answer, this and `connectedClients` count only programs (redis/usage-meter.ts). */

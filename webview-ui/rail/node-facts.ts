@@ -79,7 +79,7 @@ function server(node: NodeSnapshot): Fact[] {
   const version = serverVersion(node);
   if (version === undefined || (node.answer.kind !== 'data' && node.answer.kind !== 'sentinel')) return [];
   const { uptimeSeconds } = node.answer.server;
-  const up = t('up {0}', formatDuration(uptimeSeconds * 1000));
+  const up = uptimeSeconds === undefined ? undefined : t('up {0}', formatDuration(uptimeSeconds * 1000));
   return [{ what: t('Server'), value: version, detail: up, seldom: true }];
 }
 
@@ -134,9 +134,10 @@ function resumes(node: NodeSnapshot, scene: Scene): Fact {
 }
 
 function load({ server: s }: Data): Fact[] {
+  const used = s.usedMemory === undefined ? t('unknown') : formatBytes(s.usedMemory);
   const limit = s.maxMemory > 0 ? t('out of {0}', formatBytes(s.maxMemory)) : `(${t('no limit')})`;
   return [
-    { what: t('Memory'), value: formatBytes(s.usedMemory), detail: limit },
+    { what: t('Memory'), value: used, detail: limit },
     { what: t('Keys'), value: number(s.keys) },
     { what: t('Operations'), value: t('{0} per second', number(s.opsPerSecond)), seldom: true },
     { what: t('Clients'), value: number(s.connectedClients), seldom: true },

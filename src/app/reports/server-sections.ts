@@ -22,7 +22,10 @@ export function serverSection(info: Info): Section {
       rows(
         [text('Version'), `${server.product} ${server.version}`],
         [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
-        [text('Uptime'), formatDuration(server.uptimeSeconds * 1000)],
+        [
+          text('Uptime'),
+          server.uptimeSeconds === undefined ? undefined : formatDuration(server.uptimeSeconds * 1000),
+        ],
         [text('Run id'), server.runId],
         [text('Connections, including internal ones'), String(server.connectedClients)],
         [text('Commands per second, including internal ones'), String(server.opsPerSecond)],

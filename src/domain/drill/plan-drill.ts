@@ -161,7 +161,7 @@ const KEYS_BYTES = 4 * 1024 * 1024;
 function nearlyFull({ name, answer }: NodeSnapshot): Text[] {
   if (answer.kind !== 'data') return [];
   const { maxMemory, usedMemory } = answer.server;
-  if (maxMemory === 0 || maxMemory - usedMemory >= KEYS_BYTES) return [];
+  if (maxMemory === 0 || usedMemory === undefined || maxMemory - usedMemory >= KEYS_BYTES) return [];
   return [
     text('{0} is close to its memory limit, so the keys of the drill may evict others or be refused.', name),
   ];

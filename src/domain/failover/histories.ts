@@ -28,7 +28,8 @@ export function wasLinkedLater({ answer: own }: NodeSnapshot, { answer: its }: N
   if (a.role !== 'replica' || b.role !== 'replica' || b.linkDownSeconds !== NEVER_LINKED) return false;
   const silence = a.linkDownSeconds ?? a.lastIoSeconds ?? NEVER_LINKED;
   const haveOneMaster = a.masterHost === b.masterHost && a.masterPort === b.masterPort;
-  return haveOneMaster && silence !== NEVER_LINKED && silence < its.server.uptimeSeconds;
+  const { uptimeSeconds } = its.server;
+  return haveOneMaster && silence !== NEVER_LINKED && uptimeSeconds !== undefined && silence < uptimeSeconds;
 }
 
 /** The `master_link_down_since_seconds` of a replica that has not been connected since it started. */

@@ -106,7 +106,7 @@ function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: Top
 export const isRestarting = ({ container, evidence, answer }: NodeSnapshot): boolean =>
   container?.state === 'restarting' ||
   ((evidence?.container?.restartCount ?? 0) >= 3 &&
-    ('server' in answer ? answer.server.uptimeSeconds < 30 : isNotListening(answer)));
+    ('server' in answer ? (answer.server.uptimeSeconds ?? Infinity) < 30 : isNotListening(answer)));
 
 const isNotListening = (answer: NodeSnapshot['answer']): boolean =>
   answer.kind === 'unreachable' && (answer.reason === 'refused' || answer.reason === 'route');

@@ -124,7 +124,9 @@ export const twoMasters: Rule = {
     const others = nodes.filter((node) => node !== chosen);
     // The health reports an old master that has just restarted, until the sentinels have had their time.
     const hasJustReturned = (node: NodeSnapshot): boolean =>
-      isBeingDemoted(node, snapshot) && 'server' in node.answer && node.answer.server.uptimeSeconds < 20;
+      isBeingDemoted(node, snapshot) &&
+      'server' in node.answer &&
+      (node.answer.server.uptimeSeconds ?? Infinity) < 20;
     if (others.every(hasJustReturned)) return [];
     const isClear = masters.every(({ node, facts }) => node === chosen || facts.replicas.length === 0);
     return [

@@ -325,7 +325,8 @@ export const unlimitedMemory: Rule = {
       if (node.answer.kind !== 'data' || !counters || !container) return [];
       const { maxMemory, usedMemory } = node.answer.server;
       const limited = maxMemory > 0 || container.memoryLimit > 0;
-      return limited || usedMemory < counters.machineMemory * LARGE || counters.machineMemory === 0
+      if (limited || usedMemory === undefined) return [];
+      return usedMemory < counters.machineMemory * LARGE || counters.machineMemory === 0
         ? []
         : [{ node, usedMemory, machine: counters.machineMemory }];
     });

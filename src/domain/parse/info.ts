@@ -36,9 +36,9 @@ export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
     product: valkey ? 'valkey' : 'redis',
     version: valkey ?? info.get('redis_version') ?? '?',
     runId: info.get('run_id') ?? '',
-    uptimeSeconds: number(info, 'uptime_in_seconds'),
+    uptimeSeconds: given(info, 'uptime_in_seconds'),
     loading: info.get('loading') === '1' || info.get('async_loading') === '1',
-    usedMemory: number(info, 'used_memory'),
+    usedMemory: given(info, 'used_memory'),
     maxMemory: number(info, 'maxmemory'),
     opsPerSecond: number(info, 'instantaneous_ops_per_sec'),
     keys,
@@ -66,6 +66,7 @@ function limitsIn(
     ...(limit > 0 && { connections: { used, limit } }),
     ...(failedSave !== undefined && { failedSave }),
     ...(number(info, 'maxmemory') > 0 &&
+      info.has('used_memory') &&
       !canEvict(info, keys) && {
         unevictableMemory: number(info, 'used_memory') - number(info, 'mem_not_counted_for_evict'),
       }),

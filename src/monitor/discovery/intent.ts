@@ -175,7 +175,7 @@ function hasReplacedMaster(master: ServerRecord, replica: ServerRecord): boolean
   const [{ keys, uptimeSeconds }, link] = [master.told.server, replica.told.replication];
   const lostSeconds = (link.role === 'replica' && link.linkDownSeconds) || 0;
   // Both count whole seconds, and were not asked at the same moment.
-  const isYounger = lostSeconds > 0 && uptimeSeconds <= lostSeconds + 2;
+  const isYounger = lostSeconds > 0 && uptimeSeconds !== undefined && uptimeSeconds <= lostSeconds + 2;
   return isYounger && keys > 0 && familyOf(master) === familyOf(replica);
 }
 

@@ -68,6 +68,13 @@ describe('INFO', () => {
       loading: false,
     });
   });
+  test('memory and uptime that a server leaves out are unknown, not zero', () => {
+    expect(serverFacts(parseInfo('redis_version:7.2.0'))).toMatchObject({
+      usedMemory: undefined,
+      uptimeSeconds: undefined,
+    });
+    expect(serverFacts(parseInfo('uptime_in_seconds:0')).uptimeSeconds).toBe(0);
+  });
   test('a master and its replicas', () => {
     expect(replicationFacts(master)).toMatchObject({
       role: 'master',

@@ -14,7 +14,7 @@ import { Migrations } from './operations/migration/running-migrations';
 import type { HostCall } from './protocol';
 import { offerTools } from './ui/assistant-tools';
 import { type CommandContext, contextOn } from './ui/command-context';
-import { COMMAND_IDS } from './ui/commands/command-ids';
+import type { CommandId } from './ui/commands/command-ids';
 import { runCommand } from './ui/commands/run-command';
 import { keepContextKeys } from './ui/context-keys';
 import { endpointToConnect, followDockerContext } from './ui/docker-contexts';
@@ -109,7 +109,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
       for (const { monitor } of sessions.all) monitor.discoveryChanged();
     }),
     warnOfOpenPorts(),
-    registerCommands(commandContext),
+    registerCommands(commandContext, context.extension.packageJSON.contributes.commands),
     keepContextKeys(sessions, migrations, log),
     new StatusBar(sessions, locks),
     new TopologyCodeLenses(sessions),
@@ -190,12 +190,12 @@ export function warnOfOpenPorts(): Disposable {
 const CALM_MS = 1500;
 
 /** Registers every command behind a common error handler. */
-export function registerCommands(context: CommandContext): Disposable {
+function registerCommands(context: CommandContext, declared: readonly { command: CommandId }[]): Disposable {
   // Loading errors are ignored here: the first command to run tries again and reports them.
   const early = setTimeout(() => import('./ui/deferred').catch(() => undefined), CALM_MS);
   return Disposable.from(
     new Disposable(() => clearTimeout(early)),
-    ...COMMAND_IDS.map((id) =>
+    ...declared.map(({ command: id }) =>
       commands.registerCommand(id, async (...args: unknown[]) => {
         const { COMMANDS } = await import('./ui/deferred');
         await runCommand(context, id, chosenOn(args), COMMANDS[id]);

@@ -5,7 +5,6 @@ import type { Finding } from '../../../src/domain/findings/rule';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
-import { COMMAND_IDS } from '../../../src/ui/commands/command-ids';
 import { type Row, topologyRow } from '../../../src/ui/tree/topology-rows';
 import { master, observed, topology, view } from '../domain/observed';
 import { readJson, readText, sourceFiles } from './project';
@@ -60,8 +59,9 @@ const entries = Object.values(menus).flat();
 const source = sourceFiles('src').map(readText).join('\n');
 
 describe('commands', () => {
-  it('are those that the code registers, and no others', () => {
-    expect([...ids].sort()).toEqual([...COMMAND_IDS].sort());
+  it('are those that the code implements, and no others', () => {
+    const implemented = readText('src/ui/commands/commands.ts').match(/(?<=')redisTopologyLab\.\w+(?=':)/g);
+    expect([...ids].sort()).toEqual(implemented?.sort());
   });
 
   it.each(commands)('$command has a localised title and a category', ({ title, category }) => {

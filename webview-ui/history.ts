@@ -1,3 +1,4 @@
+import { getOrCreate } from '../src/domain/cache';
 import { type HistoryData, SERIES, type SeriesName } from '../src/domain/history/replication-history';
 import { Ring } from '../src/domain/history/ring-buffer';
 
@@ -34,8 +35,7 @@ export class LagHistory {
   /** Only masters report a rate for their replication stream, so its samples tell when the node was a master. */
   #appendCommands(node: string, { bytesPerSecond, opsPerSecond }: HistoryData[string]): void {
     if (!bytesPerSecond || !opsPerSecond) return;
-    const ring = this.#commands.get(node) ?? new Ring();
-    this.#commands.set(node, ring);
+    const ring = getOrCreate(this.#commands, node, () => new Ring());
     let i = 0;
     for (const [k, at] of opsPerSecond.at.entries()) {
       while ((bytesPerSecond.at[i] ?? Number.POSITIVE_INFINITY) < at) i++;

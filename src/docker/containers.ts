@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
+import { getOrCreate } from '../domain/cache';
 import { Failure, throwIfCancelled } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { type Text, text } from '../domain/text';
@@ -267,8 +268,7 @@ async function withOwnLabels(
   info: Dockerode.ContainerInfo,
 ): Promise<Dockerode.ContainerInfo> {
   if (!hasOurLabels(info.Labels ?? {})) return info;
-  const known = labelsOfImages.get(info.ImageID) ?? labelsOfImage(engine, info.ImageID);
-  labelsOfImages.set(info.ImageID, known);
+  const known = getOrCreate(labelsOfImages, info.ImageID, () => labelsOfImage(engine, info.ImageID));
   return { ...info, Labels: ownLabels(info.Labels, await known) };
 }
 

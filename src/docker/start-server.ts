@@ -8,6 +8,7 @@ import {
   scriptedStart,
   withoutBundled,
 } from '../domain/bundled-modules';
+import { getOrCreate } from '../domain/cache';
 import { Failure } from '../domain/failure';
 import { withMastersShardIds } from '../domain/shard-ids';
 import { sharesNetwork } from '../domain/spec';
@@ -50,10 +51,9 @@ const startingHolders = new Map<string, Promise<void>>();
 
 /** Nodes that start together share one request. */
 function startHolder(engine: Engine, id: string): Promise<void> {
-  const starting =
-    startingHolders.get(id) ?? startOnItsPorts(engine, id).finally(() => startingHolders.delete(id));
-  startingHolders.set(id, starting);
-  return starting;
+  return getOrCreate(startingHolders, id, () =>
+    startOnItsPorts(engine, id).finally(() => startingHolders.delete(id)),
+  );
 }
 
 async function startOnItsPorts(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {

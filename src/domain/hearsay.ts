@@ -1,3 +1,4 @@
+import { oncePer } from './cache';
 import { isAt } from './node-address';
 import { turnsUsAway } from './refusals';
 import type { SlotRange } from './slots/slot-ranges';
@@ -83,14 +84,14 @@ export function hearsayIn(answer: Answer): Hearsay[] {
 export const bestOf = (said: readonly Hearsay[]): Hearsay | undefined =>
   said.find(({ isUp }) => isUp) ?? said[0];
 
-const known = new WeakMap<readonly NodeSnapshot[], readonly Hearsay[]>();
+const allHearsay = oncePer((nodes: readonly NodeSnapshot[]) =>
+  nodes.flatMap(({ answer }) => hearsayIn(answer)),
+);
 
 /** What the others say about a node that was not asked. Undefined for other nodes, and if nobody mentions it. */
 export function hearsayOf(node: NodeSnapshot, { nodes }: TopologySnapshot): Hearsay | undefined {
   if (node.answer.kind !== 'notAsked') return undefined;
-  const all = known.get(nodes) ?? nodes.flatMap(({ answer }) => hearsayIn(answer));
-  known.set(nodes, all);
-  const said = bestOf(all.filter(({ ip, port }) => isAt(node, ip, port)));
+  const said = bestOf(allHearsay(nodes).filter(({ ip, port }) => isAt(node, ip, port)));
   // A replica may just be locked out, as we are. Sentinels and cluster nodes, which know ids, judge for themselves.
   return said?.role === 'master' && said.id === undefined && turnsUsAway(node)
     ? { ...said, isUp: true }

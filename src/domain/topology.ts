@@ -1,3 +1,4 @@
+import { oncePer } from './cache';
 import { Failure } from './failure';
 import { hearsayOf, isReached } from './hearsay';
 import { hostOf, isAt } from './node-address';
@@ -40,19 +41,11 @@ export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentin
 export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
 
 /** The line of CLUSTER NODES in which a node describes itself. */
-export function selfPeer(node: NodeSnapshot): ClusterPeer | undefined {
-  const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;
-  if (!view) return undefined;
-  let own = ownLines.get(view);
-  if (!own) {
-    own = { peer: view.peers.find((p) => p.id === view.myId) };
-    ownLines.set(view, own);
-  }
-  return own.peer;
+export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
+  return answer.kind === 'data' && answer.cluster ? ownLine(answer.cluster) : undefined;
 }
 
-/** Keyed by view because a view stays the same object across rounds for as long as its content is unchanged. */
-const ownLines = new WeakMap<ClusterView, { readonly peer: ClusterPeer | undefined }>();
+const ownLine = oncePer((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
 
 /** The slots a cluster node claims to own. */
 export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
@@ -114,22 +107,15 @@ export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
   return nodeAt(snapshot, node.answer.replication.masterHost, node.answer.replication.masterPort);
 }
 
-const clusterIds = new WeakMap<TopologySnapshot, ReadonlyMap<string, NodeSnapshot>>();
-
 /** Responding nodes by cluster node id. */
-function byClusterId(snapshot: TopologySnapshot): ReadonlyMap<string, NodeSnapshot> {
-  let ids = clusterIds.get(snapshot);
-  if (!ids) {
-    const found = new Map<string, NodeSnapshot>();
-    for (const node of snapshot.nodes) {
-      const id = node.answer.kind === 'data' ? node.answer.cluster?.myId : undefined;
-      if (id !== undefined && !found.has(id)) found.set(id, node);
-    }
-    ids = found;
-    clusterIds.set(snapshot, ids);
+const byClusterId = oncePer(({ nodes }: TopologySnapshot): ReadonlyMap<string, NodeSnapshot> => {
+  const found = new Map<string, NodeSnapshot>();
+  for (const node of nodes) {
+    const id = node.answer.kind === 'data' ? node.answer.cluster?.myId : undefined;
+    if (id !== undefined && !found.has(id)) found.set(id, node);
   }
-  return ids;
-}
+  return found;
+});
 
 /** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
 export function slotsElsewhere(
@@ -296,21 +282,10 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
 export const votingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
   snapshot.nodes.filter((node) => observedRole(node) === 'master' && ownSlots(node).length > 0);
 
-const indexed = new WeakMap<ClusterView, ReadonlyMap<string, ClusterPeer>>();
-
-/**
- * A cluster node's view of itself and its peers, by node id. Cached by view: a view stays the same object for as long
- * as its content is unchanged (see `following` in monitor/polling.ts), so 100 views of 100 nodes are not indexed again
- * every second.
- */
-export function peersById(view: ClusterView): ReadonlyMap<string, ClusterPeer> {
-  let peers = indexed.get(view);
-  if (!peers) {
-    peers = new Map(view.peers.map((p) => [p.id, p]));
-    indexed.set(view, peers);
-  }
-  return peers;
-}
+/** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
+export const peersById = oncePer(
+  (view: ClusterView): ReadonlyMap<string, ClusterPeer> => new Map(view.peers.map((p) => [p.id, p])),
+);
 
 /**
  * Finds a node by a name or id that a user typed. A misspelled name must never act on another node.

@@ -1,5 +1,6 @@
 import type { Engine } from '../docker/engine';
 import { readFile } from '../docker/files';
+import { getOrCreate } from '../domain/cache';
 import { readUsersFile, USERS_FILE } from '../domain/create/acl';
 import { DATA_DIR } from '../domain/create/plan-topology';
 import { passwordIn } from '../domain/create/server-config';
@@ -25,8 +26,8 @@ interface CredentialsOptions {
 /** The logins of servers, and the certificates that identify them over TLS. Kept in memory only. */
 export class Credentials {
   readonly #options: CredentialsOptions;
-  readonly #passwords = new Passwords();
-  readonly #authorities = new Authorities();
+  readonly #passwords = new Map<string, Promise<Secrets>>();
+  readonly #authorities = new Map<string, Promise<string | undefined>>();
 
   constructor(options: CredentialsOptions) {
     this.#options = options;
@@ -40,7 +41,7 @@ export class Credentials {
   async secretsOf(topologyId: string): Promise<Secrets> {
     const engine = await this.#options.connect();
     const topology = this.#options.store.get(topologyId);
-    if (topology?.origin === 'created') return this.#passwords.of(engine, topology);
+    if (topology?.origin === 'created') return this.#ownSecrets(engine, topology);
     const login = await this.loginOf(topologyId, 'admin');
     return login && login.user === undefined ? { password: login.password } : {};
   }
@@ -70,7 +71,7 @@ export class Credentials {
   async authorityOf(topologyId: string): Promise<string | undefined> {
     const engine = await this.#options.connect();
     const topology = this.#options.store.get(topologyId);
-    if (topology?.origin === 'created') return this.#authorities.of(engine, topology);
+    if (topology?.origin === 'created') return this.#ownAuthority(engine, topology);
     const node = topology?.nodes.find((n) => n.tls !== undefined && n.intended !== 'sentinel');
     return topology && node && (await this.identityOf(engine, node, topology))?.authority;
   }
@@ -82,7 +83,7 @@ export class Credentials {
   async loginFor(engine: Engine, node: NodeSnapshot, topology: TopologySnapshot): Promise<Login | undefined> {
     const ours = this.#ownTopologyOf(node);
     if (topology.origin !== 'discovered' || ours)
-      return ownLogin(await this.#passwords.of(engine, ours ?? topology), node.intended);
+      return ownLogin(await this.#ownSecrets(engine, ours ?? topology), node.intended);
     return this.#options.discovery.loginOf(node);
   }
 
@@ -98,24 +99,36 @@ export class Credentials {
   ): Promise<TlsIdentity | undefined> {
     const ours = topology.origin === 'created' ? topology : this.#ownTopologyOf(node);
     if (!ours) return this.#options.discovery.identityOf(node);
-    const authority = await this.#authorities.of(engine, ours);
+    const authority = await this.#ownAuthority(engine, ours);
     return authority === undefined ? undefined : { authority, name: containerOf(node).name };
   }
 
   /** Stores the secrets of a topology that is being created, so that they need not be read back. */
   remember(topologyId: string, { issuer, ...logins }: Secrets): void {
-    this.#passwords.remember(topologyId, logins);
-    this.#authorities.remember(topologyId, issuer?.certificate);
+    this.#passwords.set(topologyId, Promise.resolve(logins));
+    this.#authorities.set(topologyId, Promise.resolve(issuer?.certificate));
   }
 
   /** Stores the new certificate of a topology's authority. */
   rememberAuthority(topologyId: string, certificate: string): void {
-    this.#authorities.remember(topologyId, certificate);
+    this.#authorities.set(topologyId, Promise.resolve(certificate));
   }
 
   forget(topologyId: string): void {
-    this.#passwords.forget(topologyId);
-    this.#authorities.forget(topologyId);
+    this.#passwords.delete(topologyId);
+    this.#authorities.delete(topologyId);
+  }
+
+  /** @throws Failure if the files cannot be read */
+  async #ownSecrets(engine: Engine, topology: TopologySnapshot): Promise<Secrets> {
+    if (topology.spec?.auth === 'none') return {};
+    return readOnce(this.#passwords, topology.id, () => readSecrets(engine, topology));
+  }
+
+  /** @throws Failure if the topology uses TLS but no node has the certificate */
+  async #ownAuthority(engine: Engine, topology: TopologySnapshot): Promise<string | undefined> {
+    if (topology.spec && !topology.spec.tls) return undefined;
+    return readOnce(this.#authorities, topology.id, () => readCertificate(engine, topology));
   }
 
   /** The topology created here that a container belongs to. */
@@ -125,33 +138,14 @@ export class Credentials {
   }
 }
 
-/**
- * The passwords of topologies created here. They are read back from the nodes' files through the engine and kept in
- * memory only.
- */
-class Passwords {
-  readonly #known = new Map<string, Promise<Secrets>>();
-
-  /** @throws Failure if the files cannot be read */
-  of(engine: Engine, topology: TopologySnapshot): Promise<Secrets> {
-    if (topology.spec?.auth === 'none') return Promise.resolve({});
-    const known = this.#known.get(topology.id);
-    if (known) return known;
-    const reading = readSecrets(engine, topology).catch((error: unknown) => {
-      this.#known.delete(topology.id);
+/** What is read back from the files of a topology's nodes, once. A reading that fails is not kept. */
+function readOnce<T>(known: Map<string, Promise<T>>, topologyId: string, read: () => Promise<T>): Promise<T> {
+  return getOrCreate(known, topologyId, () =>
+    read().catch((error: unknown) => {
+      known.delete(topologyId);
       throw error;
-    });
-    this.#known.set(topology.id, reading);
-    return reading;
-  }
-
-  remember(topologyId: string, secrets: Secrets): void {
-    this.#known.set(topologyId, Promise.resolve(secrets));
-  }
-
-  forget(topologyId: string): void {
-    this.#known.delete(topologyId);
-  }
+    }),
+  );
 }
 
 /**
@@ -167,35 +161,6 @@ async function readSecrets(engine: Engine, topology: TopologySnapshot): Promise<
     if (password !== undefined) return { password };
   }
   return {};
-}
-
-/**
- * The certificate of each topology's own authority. It is read back from the nodes' files through the engine and kept
- * in memory. Undefined for topologies without TLS.
- */
-class Authorities {
-  readonly #known = new Map<string, Promise<string | undefined>>();
-
-  /** @throws Failure if the topology uses TLS but no node has the certificate */
-  of(engine: Engine, topology: TopologySnapshot): Promise<string | undefined> {
-    if (topology.spec && !topology.spec.tls) return Promise.resolve(undefined);
-    const known = this.#known.get(topology.id);
-    if (known) return known;
-    const reading = readCertificate(engine, topology).catch((error: unknown) => {
-      this.#known.delete(topology.id);
-      throw error;
-    });
-    this.#known.set(topology.id, reading);
-    return reading;
-  }
-
-  remember(topologyId: string, certificate: string | undefined): void {
-    this.#known.set(topologyId, Promise.resolve(certificate));
-  }
-
-  forget(topologyId: string): void {
-    this.#known.delete(topologyId);
-  }
 }
 
 async function readCertificate(engine: Engine, topology: TopologySnapshot): Promise<string | undefined> {

@@ -37,7 +37,9 @@ export class EngineMonitor {
   readonly containerSettings: () => ContainerSettings;
   readonly #beside: () => readonly EngineMonitor[];
   readonly #link: EngineConnection;
-  readonly #watchers = new Watchers();
+  readonly #attentionChanged = new Emitter();
+  /** Called when anyone starts or stops viewing something. */
+  readonly onAttention = this.#attentionChanged.subscribe;
   readonly #connections = new Connections();
   readonly #polling: Polling;
   readonly #listing: Listing;
@@ -82,7 +84,7 @@ export class EngineMonitor {
       log: this.log,
       now: this.now,
       discovery: this.discovery,
-      isLookedAt: () => this.#watchers.any,
+      isLookedAt: () => this.#polling.hasViewers,
       onListed: () => {
         const up = new Set(this.store.topologies.flatMap((t) => t.nodes.filter(isUp).map(connectionKey)));
         this.#connections.keepOnly((key) => up.has(key) || this.discovery.isUsing(key));
@@ -94,7 +96,7 @@ export class EngineMonitor {
       store: this.store,
       log: this.log,
       foreign: () => this.discovery.enabled,
-      isLookedAt: () => this.#watchers.any,
+      isLookedAt: () => this.#polling.hasViewers,
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
       onEvent: (event) => this.#onEvent(event),
@@ -183,22 +185,16 @@ export class EngineMonitor {
    * polled.
    */
   attention(who: string, what: string | undefined): void {
-    const first = !this.#watchers.any;
-    this.#watchers.set(who, what);
+    const first = !this.#polling.hasViewers;
+    this.#polling.attention(who, what);
     // Containers that appeared while no one was looking have not been examined yet.
     if (first && this.#link.engine && this.discovery.enabled) this.#listing.soon();
-    this.#polling.attention(who, what);
-    this.#watchers.tell();
+    this.#attentionChanged.emit();
   }
 
   /** Whether a topology is being viewed. */
   isLookedAt(topologyId: string): boolean {
-    return this.#watchers.isOn(topologyId);
-  }
-
-  /** Called when anyone starts or stops viewing something. */
-  onAttention(listener: () => void): () => void {
-    return this.#watchers.onChange(listener);
+    return this.#polling.isLookedAt(topologyId);
   }
 
   /** The routes to a node's server. Undefined if the engine is not connected or the node does not exist. */
@@ -259,7 +255,7 @@ export class EngineMonitor {
     this.#link.dispose();
     this.#polling.dispose();
     this.#events.dispose();
-    this.#watchers.dispose();
+    this.#attentionChanged.dispose();
   }
 
   /** Switches to an engine, or to none. Everything known about the previous one's containers is dropped. */
@@ -271,7 +267,7 @@ export class EngineMonitor {
       return;
     }
     this.#safety = setInterval(() => {
-      const listing = this.#listing.everything(this.#watchers.any);
+      const listing = this.#listing.everything(this.#polling.hasViewers);
       listing.catch((error: unknown) => this.log.debug(`list: ${errorMessage(error)}`));
     }, SAFETY_MS);
     this.#safety.unref();
@@ -321,36 +317,3 @@ export interface EngineMonitorOptions {
 }
 
 const NO_DISCOVERY: DiscoverySettings = { enabled: false, ignore: [] };
-
-/** What is being viewed in this window. Only that is polled. */
-class Watchers {
-  readonly #lookers = new Map<string, string>();
-  readonly #changed = new Emitter();
-  readonly onChange = this.#changed.subscribe;
-
-  /** Whether anything is being viewed. */
-  get any(): boolean {
-    return this.#lookers.size > 0;
-  }
-
-  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. */
-  set(who: string, what: string | undefined): void {
-    if (what === undefined) this.#lookers.delete(who);
-    else this.#lookers.set(who, what);
-  }
-
-  /** Whether a topology is being viewed. */
-  isOn(topologyId: string): boolean {
-    return [...this.#lookers.values()].some((what) => what === topologyId || what === 'all');
-  }
-
-  /** Notifies the listeners after {@link set}. */
-  tell(): void {
-    this.#changed.emit();
-  }
-
-  dispose(): void {
-    this.#lookers.clear();
-    this.#changed.dispose();
-  }
-}

@@ -45,11 +45,19 @@ export class Polling {
     this.kick();
   }
 
+  get hasViewers(): boolean {
+    return this.#attention.size > 0;
+  }
+
+  isLookedAt(topologyId: string): boolean {
+    return [...this.#attention.values()].some((what) => what === topologyId || what === 'all');
+  }
+
   /** Starts a round now if anything is being viewed. */
   kick(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (!this.#disposed && this.#attention.size > 0) this.#round();
+    if (!this.#disposed && this.hasViewers) this.#round();
   }
 
   /**
@@ -75,14 +83,14 @@ export class Polling {
 
   dispose(): void {
     this.#disposed = true;
+    this.#attention.clear();
     clearTimeout(this.#timer);
   }
 
   #round(): void {
-    const wanted = new Set(this.#attention.values());
     let nodes = 0;
     for (const topology of this.#options.store.topologies) {
-      if (!wanted.has('all') && !wanted.has(topology.id)) continue;
+      if (!this.isLookedAt(topology.id)) continue;
       for (const node of topology.nodes) void this.#ask(topology, node);
       nodes += topology.nodes.length;
     }

@@ -2,6 +2,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import type { Engine } from '../docker/engine';
 import { execCommands, openTunnel } from '../docker/exec';
 import { isLoopback } from '../domain/addresses';
+import { getOrCreate, oncePer } from '../domain/cache';
 import type { Login } from '../domain/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../domain/snapshot';
 import type { Target } from '../redis/dial';
@@ -9,7 +10,7 @@ import { RouteProofs } from '../redis/route-proofs';
 import type { TlsIdentity } from '../redis/tls';
 
 /** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
-const proofs = new WeakMap<Engine, RouteProofs>();
+const proofsOf = oncePer((_: Engine) => new RouteProofs());
 
 /**
  * How many tunnels are opened at once on one machine. Each starts a program in a container. With a hundred at once on
@@ -18,14 +19,7 @@ const proofs = new WeakMap<Engine, RouteProofs>();
 const TUNNELS_AT_ONCE = 6;
 
 /** By machine, so that one that hangs does not hold up the others. */
-const tunnelLimits = new WeakMap<Engine, Map<string | undefined, LimitFunction>>();
-
-function tunnelLimit(engine: Engine, machine: string | undefined): LimitFunction {
-  const limits = tunnelLimits.get(engine) ?? new Map<string | undefined, LimitFunction>();
-  const limit = limits.get(machine) ?? pLimit(TUNNELS_AT_ONCE);
-  tunnelLimits.set(engine, limits.set(machine, limit));
-  return limit;
-}
+const tunnelLimits = oncePer((_: Engine) => new Map<string | undefined, LimitFunction>());
 
 /** The parts of a node needed to reach its server. */
 export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
@@ -56,8 +50,6 @@ export function serverTarget(
   const hidden = !engine.local && isLoopback(publishedOn);
   const isThere = engine.local || machine !== undefined;
   const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
-  const known = proofs.get(engine) ?? new RouteProofs();
-  proofs.set(engine, known);
   return {
     key: `${id} ${ip} ${publishedPort}`,
     name: node.name,
@@ -65,9 +57,9 @@ export function serverTarget(
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
     tunnel: () => openTunnel(engine, id, node.port),
     networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, { host: ip }),
-    limitTunnels: tunnelLimit(engine, machine),
+    limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(TUNNELS_AT_ONCE)),
     ownClient: (commands) => askOwnClient(engine, id, node.port, commands),
-    proofs: known,
+    proofs: proofsOf(engine),
     login,
     ...(tls && { tls }),
   };

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { nameBefore } from '../docker/container-row';
 import type { EngineEvent } from '../docker/events';
+import { getOrCreate } from '../domain/cache';
 import { Emitter } from '../domain/emitter';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
@@ -232,9 +233,7 @@ export class Timelines {
   }
 
   #sightingsOf(topologyId: string): ChangeDetector {
-    const present = this.#sightings.get(topologyId) ?? new ChangeDetector();
-    this.#sightings.set(topologyId, present);
-    return present;
+    return getOrCreate(this.#sightings, topologyId, () => new ChangeDetector());
   }
 
   #forget(topologyId: string): void {

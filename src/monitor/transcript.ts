@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
+import { getOrCreate } from '../domain/cache';
 import { type ConsoleEntry, type ConsoleNews, SHOWN_ENTRIES, uniteEntries } from '../domain/console/entry';
 import { Emitter } from '../domain/emitter';
 import { errorMessage } from '../domain/failure';
@@ -21,10 +22,8 @@ const transcripts = new WeakMap<Monitor, Map<string, Transcript>>();
 
 /** A topology's transcript, which outlasts its dashboard. */
 export function transcriptOf(monitor: Monitor, topologyId: string): Transcript {
-  const known = transcripts.get(monitor) ?? new Map<string, Transcript>();
-  const transcript = known.get(topologyId) ?? new Transcript(monitor, topologyId);
-  transcripts.set(monitor, known.set(topologyId, transcript));
-  return transcript;
+  const known = getOrCreate(transcripts, monitor, () => new Map());
+  return getOrCreate(known, topologyId, () => new Transcript(monitor, topologyId));
 }
 
 export async function flushTranscripts(monitor: Monitor): Promise<void> {

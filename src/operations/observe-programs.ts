@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { getOrCreate } from '../domain/cache';
 import { USUAL_HOLD_MS } from '../domain/drill/hold';
 import { errorMessage } from '../domain/failure';
 import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
@@ -273,8 +274,7 @@ export class ProgramObserver {
       const connection = this.#connectionTo(id, target);
       const { look: seen, tookMs } = await lookAt(connection, name);
       if (this.#isStopped) return;
-      const scripts = this.#scripts.get(id) ?? new ScriptCallers(this.#monitor.log);
-      this.#scripts.set(id, scripts);
+      const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.#monitor.log));
       const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
       const look = { ...seen, lackingScripts };
       await this.#replaced.add(look, this.#log.add(look), connection, target);

@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../src/domain/cache';
 import {
   causesIn,
   type Finding,
@@ -139,8 +140,7 @@ interface Row {
 }
 
 function row({ act }: Scene, { id, severity, words, startsOpen, body, symptoms = [] }: Row): VNode {
-  const isOpen = open.get(id) ?? startsOpen;
-  open.set(id, isOpen);
+  const isOpen = getOrCreate(open, id, () => startsOpen);
   const bodyId = `finding ${id}`.replace(/[^\w-]/g, '-');
   return el(
     'li',

@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../domain/cache';
 import { type Redirection, redirectionIn } from '../../domain/console/addresses';
 import { decode, isCommand, splitLine, type Typed } from '../../domain/console/command-line';
 import type { ListedCommand } from '../../domain/console/command-list';
@@ -257,9 +258,7 @@ export class ConsoleSession {
   }
 
   #connection({ name }: NodeSnapshot): ConsoleConnection {
-    const connection = this.#connections.get(name) ?? new ConsoleConnection();
-    this.#connections.set(name, connection);
-    return connection;
+    return getOrCreate(this.#connections, name, () => new ConsoleConnection());
   }
 }
 

@@ -1,3 +1,4 @@
+import { oncePer } from '../cache';
 import type { ClusterPeer, ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { nodeAt, observedRole } from '../topology';
@@ -37,20 +38,10 @@ function clusterCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
 
 const isDown = ({ flags }: ClusterPeer) => flags.includes('fail') || flags.includes('fail?');
 
-const known = new WeakMap<ClusterView, readonly ClusterPeer[]>();
-
-/**
- * Masters with slots that a node considers down. Cached by view, which stays the same object while its content is
- * unchanged.
- */
-function failingOf(view: ClusterView): readonly ClusterPeer[] {
-  let found = known.get(view);
-  if (!found) {
-    found = view.peers.filter((p) => p.slots.length > 0 && p.flags.includes('master') && isDown(p));
-    known.set(view, found);
-  }
-  return found;
-}
+/** Masters with slots that a node considers down. */
+const failingOf = oncePer((view: ClusterView): readonly ClusterPeer[] =>
+  view.peers.filter((p) => p.slots.length > 0 && p.flags.includes('master') && isDown(p)),
+);
 
 function courseOf(
   { id, ip, port }: ClusterPeer,

@@ -1,3 +1,4 @@
+import { oncePer } from '../cache';
 import { hearsayOf } from '../hearsay';
 import { configSignature } from '../parse/cluster-nodes';
 import { SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
@@ -138,16 +139,7 @@ interface Claimed {
   readonly listed: ReadonlySet<string>;
 }
 
-const signatures = new WeakMap<ClusterView, string>();
-
-/** Cached by view, which stays the same object while its content is unchanged (polling.ts). */
-export function signatureOf(view: ClusterView): string {
-  const known = signatures.get(view);
-  if (known !== undefined) return known;
-  const signature = configSignature(view);
-  signatures.set(view, signature);
-  return signature;
-}
+export const signatureOf = oncePer(configSignature);
 
 /** All 16384 slots in ascending order, in as few ranges as possible. Cached, because several rules need it. */
 export const slotClaims = oncePerSnapshot((snapshot: TopologySnapshot) => findClaims(membersIn(snapshot)));

@@ -1,3 +1,4 @@
+import { oncePer } from '../cache';
 import { maskSecrets } from '../mask';
 import { advise, type Remedy, type Repair, type RepairKind, repairWith } from '../repair/repair';
 import type {
@@ -150,17 +151,8 @@ export function wakeNodes(nodes: readonly NodeSnapshot[]): Remedy | undefined {
  * Caches a result that several rules need from the same snapshot. Measure rules that compare every node with every
  * other in large clusters: `WATCH_BENCH_MASTERS=50 npm run bench -- watch`.
  */
-export function oncePerSnapshot<T>(workOut: (snapshot: TopologySnapshot) => T): (s: TopologySnapshot) => T {
-  const known = new WeakMap<TopologySnapshot, { readonly result: T }>();
-  return (snapshot) => {
-    let found = known.get(snapshot);
-    if (!found) {
-      found = { result: workOut(snapshot) };
-      known.set(snapshot, found);
-    }
-    return found.result;
-  };
-}
+export const oncePerSnapshot: <T>(workOut: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
+  oncePer;
 
 /** The shards, each with all of its nodes, master first. */
 export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: readonly NodeSnapshot[] })[] =>

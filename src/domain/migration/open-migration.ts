@@ -1,3 +1,4 @@
+import { getOrCreate } from '../cache';
 import { slotsInBoth } from '../slots/slot-ranges';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -33,9 +34,7 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
   const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
   const found = new Map<number, { migrating: OpenEnd[]; importing: OpenEnd[]; echoes: string[] }>();
   const endsOf = (slot: number) => {
-    const ends = found.get(slot) ?? { migrating: [], importing: [], echoes: [] };
-    found.set(slot, ends);
-    return ends;
+    return getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
   };
   for (const master of masters) {
     for (const { slot, kind, peerId } of viewOf(master)?.open ?? [])

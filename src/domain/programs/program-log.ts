@@ -1,3 +1,4 @@
+import { getOrCreate } from '../cache';
 import { isInternal, isUndecided, type ListedClient } from '../parse/client-list';
 import { type Blame, RECURRING_MS, RefusalBlame } from './blame-refusals';
 import { bullQueueOf } from './bullmq';
@@ -238,16 +239,14 @@ export class ProgramLog {
 
   #tracked(program: ProgramIdentity): Tracked {
     const key = programKey(program);
-    const tracked = this.#programs.get(key) ?? {
+    return getOrCreate(this.#programs, key, () => ({
       program,
       served: [],
       refused: [],
       connections: new Map(),
       mostConnections: 0,
       usualRates: new Map(),
-    };
-    this.#programs.set(key, tracked);
-    return tracked;
+    }));
   }
 }
 

@@ -1,5 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { isLoopback } from '../../domain/addresses';
+import { getOrCreate } from '../../domain/cache';
 import { errorMessage } from '../../domain/failure';
 import { bestOf, type Hearsay, hearsayIn } from '../../domain/hearsay';
 import type { Log } from '../../domain/log';
@@ -96,9 +97,9 @@ export class AddressSurvey {
   }
 
   #ask(server: AddressedServer): Promise<void> {
-    const asking = this.#asking.get(server) ?? this.#take(server).finally(() => this.#asking.delete(server));
-    this.#asking.set(server, asking);
-    return asking;
+    return getOrCreate(this.#asking, server, () =>
+      this.#take(server).finally(() => this.#asking.delete(server)),
+    );
   }
 
   async #take(server: AddressedServer): Promise<void> {

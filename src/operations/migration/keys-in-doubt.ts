@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../domain/cache';
 import { ServerError } from '../../redis/reply';
 import type { MigrationNode } from './migration-node';
 
@@ -50,11 +51,9 @@ export class KeysInDoubt {
   async settle(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
     const place = placeOf(slot, target);
     for (let keys = this.#keys.get(place); keys; keys = this.#keys.get(place)) {
-      const settling =
-        this.#settling.get(place) ??
-        this.#takeBack(place, keys, source, target).finally(() => this.#settling.delete(place));
-      this.#settling.set(place, settling);
-      await settling;
+      await getOrCreate(this.#settling, place, () =>
+        this.#takeBack(place, keys, source, target).finally(() => this.#settling.delete(place)),
+      );
     }
   }
 

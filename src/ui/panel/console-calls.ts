@@ -1,4 +1,5 @@
 import { type Confirm, ConsoleSession } from '../../app/console/session';
+import { getOrCreate } from '../../domain/cache';
 import { transcriptOf } from '../../monitor/transcript';
 import type { ConsoleCall } from '../../protocol';
 import type { CommandContext } from '../command-context';
@@ -20,9 +21,11 @@ export async function runConsoleCall(
   topologyId: string,
   call: ConsoleCall,
 ): Promise<unknown> {
-  const session =
-    sessions.get(topologyId) ?? new ConsoleSession(context, topologyId, askIn(context, topologyId));
-  sessions.set(topologyId, session);
+  const session = getOrCreate(
+    sessions,
+    topologyId,
+    () => new ConsoleSession(context, topologyId, askIn(context, topologyId)),
+  );
   switch (call.action) {
     case 'replay':
       return transcriptOf(context.monitor, topologyId).replay();

@@ -1,3 +1,4 @@
+import { getOrCreate, oncePer } from '../../../src/domain/cache';
 import { formatBytes } from '../../../src/domain/format';
 import {
   hottest,
@@ -25,7 +26,7 @@ export interface Heat {
 }
 
 const MOST = 10;
-const known = new WeakMap<SlotStats, Map<SlotMetric, Heat | undefined>>();
+const known = oncePer((_: SlotStats) => new Map<SlotMetric, Heat | undefined>());
 
 /**
  * The values for a metric. Undefined if there is no data, or if a rate cannot be computed yet because there is only one
@@ -33,10 +34,7 @@ const known = new WeakMap<SlotStats, Map<SlotMetric, Heat | undefined>>();
  */
 export function heatOf(round: SlotStatsState, metric: SlotMetric): Heat | undefined {
   if (round.kind !== 'told') return undefined;
-  const found = known.get(round.now) ?? new Map<SlotMetric, Heat | undefined>();
-  if (!found.has(metric)) found.set(metric, measure(round, metric));
-  known.set(round.now, found);
-  return found.get(metric);
+  return getOrCreate(known(round.now), metric, () => measure(round, metric));
 }
 
 function measure(

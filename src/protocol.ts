@@ -3,6 +3,7 @@ import { FAULTS, type Fault } from './domain/drill/faults';
 import type { Finding } from './domain/findings/rule';
 import type { OutagePeriod } from './domain/history/outage-log';
 import type { HistoryData } from './domain/history/replication-history';
+import { isRecord } from './domain/json';
 import type { MigrationEnd, MigrationProgress, MoveMethod } from './domain/migration/migration-progress';
 import { areMoves, type Move } from './domain/migration/moves';
 import { areConnectedPrograms } from './domain/programs/program-impact';
@@ -146,9 +147,6 @@ export type ToHost =
   | { readonly kind: 'refused'; readonly why: string };
 
 const METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MoveMethod[];
-
-const isRecord = (v: unknown): v is Record<string, unknown> =>
-  typeof v === 'object' && v !== null && !Array.isArray(v);
 
 /** Validates a message from the page; undefined if it is malformed or not one of ours. */
 export function parseToHost(v: unknown): ToHost | undefined {

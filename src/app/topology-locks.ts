@@ -2,6 +2,7 @@ import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../docker/lease';
 import { Emitter } from '../domain/emitter';
 import { errorMessage, Failure } from '../domain/failure';
 import { formatDuration } from '../domain/format';
+import { isRecord, parseJson } from '../domain/json';
 import { LockLost, type OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { isText, type Text, text } from '../domain/text';
@@ -141,15 +142,12 @@ function busy({ name }: TopologySnapshot, { doing, since, place }: Running): Top
 
 /** Anyone can write labels, so this makes do with whatever is readable. */
 function readHolder(json: string): Running {
-  let said: Partial<Running> | null = null;
-  try {
-    said = JSON.parse(json);
-  } catch {
-    // Not ours, or written by another version. What matters is that someone holds the lock.
-  }
+  const value = parseJson(json);
+  // If it is not ours, or written by another version, what matters is that someone holds the lock.
+  const said = isRecord(value) ? value : {};
   return {
-    doing: isText(said?.doing) ? said.doing : text('another operation'),
-    since: Number(said?.since) || Date.now(),
-    place: String(said?.place ?? '?'),
+    doing: isText(said.doing) ? said.doing : text('another operation'),
+    since: Number(said.since) || Date.now(),
+    place: String(said.place ?? '?'),
   };
 }

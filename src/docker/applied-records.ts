@@ -5,10 +5,11 @@
 
 import type { AppliedRecord, UnfinishedChange } from '../domain/apply/applied-record';
 import { machinesOf } from '../domain/create/placement';
+import { isRecord, parseJson } from '../domain/json';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { imageProblem } from '../domain/validate-spec';
 import type { Engine } from './engine';
-import { isRecord, isShape, LABEL, readSpec, writeTopologyLabels } from './labels';
+import { isShape, LABEL, readSpec, writeTopologyLabels } from './labels';
 import { createVolume, listAppliedVolumes, removeVolume } from './volumes';
 
 /** How the names of these volumes begin. */
@@ -48,13 +49,7 @@ export async function writeAppliedRecord(
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
 export function parseRecord(json: string): AppliedRecord | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    // Not JSON, so not written by this extension.
-    return undefined;
-  }
+  const value = parseJson(json);
   if (!isRecord(value) || !isRecord(value.spec) || !isShape(value.spec.shape)) return undefined;
   const spec = readSpec(JSON.stringify(value.spec), value.spec.shape);
   const { nodes, unfinished } = value;

@@ -1,10 +1,11 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isRecord } from '../domain/json';
 import { text } from '../domain/text';
 import { APPLIED_VOLUME } from './applied-records';
 import { type Engine, request, TimedOut, within } from './engine';
 import { engineFailure } from './engine-errors';
-import { isRecord, LABEL } from './labels';
+import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { RESTORE_VOLUME } from './restore-records';
 

@@ -2,6 +2,7 @@ import { homedir } from 'node:os';
 import { addAbortSignal, Readable } from 'node:stream';
 import { Cancelled, errorMessage } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
+import { isRecord } from '../domain/json';
 import { type Text, text } from '../domain/text';
 import { removeContainer } from './containers';
 import { type Engine, request, startTimeout, TimedOut } from './engine';
@@ -146,9 +147,9 @@ function withTag(ref: string): string {
 
 /** Errors arrive as an ordinary line, after HTTP status 200. */
 function errorIn(line: unknown): string | undefined {
-  if (typeof line !== 'object' || line === null) return undefined;
-  const detail = 'errorDetail' in line ? line.errorDetail : undefined;
-  if (typeof detail === 'object' && detail !== null && 'message' in detail) return String(detail.message);
+  if (!isRecord(line)) return undefined;
+  const detail = line.errorDetail;
+  if (isRecord(detail) && 'message' in detail) return String(detail.message);
   if ('error' in line) return String(line.error);
   return detail === undefined ? undefined : JSON.stringify(detail);
 }
@@ -165,9 +166,9 @@ class PullProgress {
   private status = '';
 
   note(line: unknown): void {
-    if (typeof line !== 'object' || line === null) return;
-    const status = 'status' in line && typeof line.status === 'string' ? line.status : '';
-    const id = 'id' in line && typeof line.id === 'string' ? line.id : undefined;
+    if (!isRecord(line)) return;
+    const status = typeof line.status === 'string' ? line.status : '';
+    const id = typeof line.id === 'string' ? line.id : undefined;
     if (id === undefined || /^Pulling from/.test(status)) {
       this.status = status || this.status;
       return;
@@ -175,8 +176,8 @@ class PullProgress {
     const seen = this.layers.get(id) ?? { done: 0, total: 0 };
     if (/^(Download complete|Pull complete|Already exists)$/.test(status)) {
       this.layers.set(id, { done: seen.total, total: seen.total });
-    } else if (status === 'Downloading' && 'progressDetail' in line) {
-      const { current, total } = numbers(line.progressDetail);
+    } else if (status === 'Downloading' && isRecord(line.progressDetail)) {
+      const [current, total] = [bytesIn(line.progressDetail.current), bytesIn(line.progressDetail.total)];
       this.layers.set(id, { done: current, total: Math.max(total, current) });
     } else if (!this.layers.has(id)) {
       this.layers.set(id, seen);
@@ -210,14 +211,7 @@ function megabytes(bytes: number): string {
   return (bytes / 1_000_000).toFixed(1);
 }
 
-function numbers(detail: unknown): { current: number; total: number } {
-  const get = (key: 'current' | 'total'): number => {
-    if (typeof detail !== 'object' || detail === null || !(key in detail)) return 0;
-    const value: unknown = (detail as Record<string, unknown>)[key];
-    return typeof value === 'number' && value > 0 ? value : 0;
-  };
-  return { current: get('current'), total: get('total') };
-}
+const bytesIn = (value: unknown): number => (typeof value === 'number' && value > 0 ? value : 0);
 
 /** A container created only to look into its image. It never runs. */
 interface Probe {

@@ -1,4 +1,5 @@
 import type { Backup, BackupShard } from '../domain/backup';
+import { isRecord, parseJson } from '../domain/json';
 import { holdsPassword } from '../domain/mask';
 import type { IntendedRole } from '../domain/snapshot';
 import { APP_RIGHTS, type Shape, type Spec } from '../domain/spec';
@@ -242,14 +243,7 @@ function whole(value: string | undefined, least: number, most: number): number |
  * being present, and on nothing reaching a file or command that the user could not have asked for. Never throws.
  */
 export function readSpec(json: string | undefined, shape: Shape): Spec | undefined {
-  if (json === undefined) return undefined;
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    // Not JSON. The container is still a node of ours; only the configuration requested for it is unknown.
-    return undefined;
-  }
+  const value = parseJson(json);
   // Version 1.0 accepted some passwords as extra configuration lines. Servers have the topology's own password without
   // them, and from here they would reach files, exports, and the labels of new nodes. It also accepted a node timeout,
   // which had no effect.
@@ -321,28 +315,16 @@ export function recordLabels(backup: Backup): Record<string, string> {
 /** Reads a backup record. Anyone can write labels, so incomplete or invalid ones yield undefined, never an error. */
 export function readBackupLabel(labels: Readonly<Record<string, string>>): Backup | undefined {
   const id = labels[LABEL.saved];
-  const record = parsed(labels[LABEL.savedRecord]);
-  if (!record || record.version !== BACKUP_VERSION || record.id !== id) return undefined;
+  const record = parseJson(labels[LABEL.savedRecord]);
+  if (id === undefined || !isRecord(record) || record.version !== BACKUP_VERSION || record.id !== id)
+    return undefined;
   const { name, topology, shape, server, at, shards } = record;
   if (typeof name !== 'string' || typeof server !== 'string' || !isNumber(at)) return undefined;
   if (!isOrigin(topology) || !isShape(shape)) return undefined;
   if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
   const spec = readSpec(JSON.stringify(record.spec), shape);
-  return { id: record.id, name, topology, shape, spec, server, at, shards };
+  return { id, name, topology, shape, spec, server, at, shards };
 }
-
-function parsed(json: string | undefined): (Record<string, unknown> & { id: string }) | undefined {
-  try {
-    const value: unknown = JSON.parse(json ?? '');
-    return isRecord(value) && typeof value.id === 'string' ? { ...value, id: value.id } : undefined;
-  } catch {
-    // Not JSON, so not written by this extension.
-    return undefined;
-  }
-}
-
-export const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null;
 
 const isNumber = (value: unknown): value is number => Number.isFinite(value);
 

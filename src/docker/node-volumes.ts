@@ -1,8 +1,9 @@
 /** A node's volume outlives its container, so it carries what is needed to create that container again. */
 
 import { isIP } from 'node:net';
+import { isRecord, parseJson } from '../domain/json';
 import type { ContainerSettings } from './containers';
-import { isRecord, LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from './labels';
+import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from './labels';
 import type { VolumeRow } from './volumes';
 
 /** The labels for a node's volume. @param ofContainer those of its container */
@@ -55,12 +56,7 @@ export function readNodeVolume({ name: volume, labels: raw }: VolumeRow): NodeVo
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
 function readSettings(json = ''): ContainerSettings | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(json);
   if (!isRecord(value)) return undefined;
   const { memoryMb, pidsLimit, publishOn, encryptNetwork } = value;
   if (typeof memoryMb !== 'number' || typeof pidsLimit !== 'number') return undefined;

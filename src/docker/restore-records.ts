@@ -4,10 +4,11 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { isRecord, parseJson } from '../domain/json';
 import type { TopologySnapshot, UnfinishedRestore } from '../domain/snapshot';
 import { isCreatorGone, isCreatorHere, thisCreator } from './creator';
 import type { Engine } from './engine';
-import { isRecord, LABEL, writeTopologyLabels } from './labels';
+import { LABEL, writeTopologyLabels } from './labels';
 import { createVolume, hasVolume, listRestoreVolumes, removeVolume } from './volumes';
 
 /** How the names of these volumes begin. */
@@ -82,12 +83,7 @@ export const unfinishedRestoreOf = (
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
 function parse(volume: string, json = ''): RestoreRecord | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(json);
   if (!isRecord(value)) return undefined;
   const { topology, source, at, backup, creator } = value;
   if (typeof topology !== 'string' || typeof source !== 'string' || typeof at !== 'number') return undefined;

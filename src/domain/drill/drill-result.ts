@@ -1,4 +1,5 @@
 import { formatCount, formatDuration } from '../format';
+import { isRecord } from '../json';
 import {
   isProgramImpact,
   type ProgramImpact,
@@ -243,9 +244,6 @@ const whyLost = (victim: string, masterAfter: string): Text =>
         masterAfter,
         victim,
       );
-
-const isRecord = (v: unknown): v is Record<string, unknown> =>
-  typeof v === 'object' && v !== null && !Array.isArray(v);
 
 const isArrayOf = (v: unknown, is: (one: unknown) => boolean): boolean => Array.isArray(v) && v.every(is);
 

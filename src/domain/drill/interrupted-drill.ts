@@ -1,3 +1,4 @@
+import { isRecord, parseJson } from '../json';
 import type { Persistence } from '../spec';
 import { DRILL_SETTINGS, type DrillSettings, isDrillSettings } from './drill-settings';
 import { FAULTS, type Fault } from './faults';
@@ -57,19 +58,12 @@ export const DRILL_KEY = 'redis-topology-lab:drill:';
 
 /** Parses a record. Anyone can write labels, so incomplete or malformed records give undefined rather than an error. */
 export function readDrillRecord(json: string | undefined): DrillRecord | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(json ?? '');
-  } catch {
-    // Not JSON, so not our label.
-    return undefined;
-  }
-  return isRecord(value) ? value : undefined;
+  const value = parseJson(json);
+  return isDrillRecord(value) ? value : undefined;
 }
 
-function isRecord(value: unknown): value is DrillRecord {
-  if (typeof value !== 'object' || value === null) return false;
-  const record = value as Record<string, unknown>;
+function isDrillRecord(record: unknown): record is DrillRecord {
+  if (!isRecord(record)) return false;
   const { node, container, neighbors = [], fault, persistence, networks, keys, memory, saving } = record;
   return (
     typeof node === 'string' &&

@@ -1,4 +1,5 @@
 import { formatCount, formatDuration } from '../format';
+import { isRecord } from '../json';
 import { TERMINAL_NAME } from '../parse/client-list';
 import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
@@ -265,9 +266,6 @@ export function programsOutcome(programs: readonly ProgramImpact[]): Text {
   if (longest === 0) return text('No program of yours was interrupted.');
   return text('All your programs came back, the last one after {0}.', formatDuration(longest));
 }
-
-const isRecord = (v: unknown): v is Record<string, unknown> =>
-  typeof v === 'object' && v !== null && !Array.isArray(v);
 
 const isIdentity = (v: Record<string, unknown>): boolean =>
   [v.name, v.library, v.user, v.host].every((one) => typeof one === 'string');

@@ -1,4 +1,5 @@
 import { type DrillReport, isDrillReport } from '../drill/drill-result';
+import { isRecord } from '../json';
 import { areMoves, type Move } from '../migration/moves';
 import { isProgramsReport, type ProgramsReport } from '../programs/program-impact';
 import { isText, type Text } from '../text';
@@ -61,9 +62,6 @@ export interface TimelineChange {
   /** Ids of entries that were merged into others or have expired. */
   readonly removed: readonly string[];
 }
-
-const isRecord = (v: unknown): v is Record<string, unknown> =>
-  typeof v === 'object' && v !== null && !Array.isArray(v);
 
 const isEvent = (v: Record<string, unknown>) =>
   typeof v.id === 'string' &&

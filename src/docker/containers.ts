@@ -6,7 +6,7 @@ import { shortContainerId } from '../domain/format';
 import { type Text, text } from '../domain/text';
 import { type ContainerRow, readContainerRow, withSharedNetwork } from './container-row';
 import { type Engine, request } from './engine';
-import { engineWords, isAlreadyDone, isNotFound } from './engine-errors';
+import { engineWords, ignoreNotFound, isAlreadyDone, isNotFound } from './engine-errors';
 import { hasOurLabels, LABEL, ownLabels } from './labels';
 import { createVolume, removeVolume } from './volumes';
 
@@ -187,19 +187,10 @@ export function killContainer(
   return act(engine, id, what, kill, signal);
 }
 
-/** @throws Failure, Cancelled. */
-export function renameContainer(
-  engine: Engine,
-  id: string,
-  name: string,
-  signal?: AbortSignal,
-): Promise<void> {
+/** @throws Failure */
+export function renameContainer(engine: Engine, id: string, name: string): Promise<void> {
   const what = text('Container {0} could not be renamed to {1}', shortContainerId(id), name);
-  const rename = (c: Dockerode.Container, abortSignal: AbortSignal): Promise<unknown> => {
-    const options = { name, abortSignal };
-    return c.rename(options);
-  };
-  return act(engine, id, what, rename, signal);
+  return act(engine, id, what, (c, abortSignal) => c.rename({ name, abortSignal }), undefined);
 }
 
 async function act(
@@ -351,11 +342,7 @@ export async function removeContainer(
       await sleep(attempt * 150, undefined, { signal: abortSignal });
     }
   };
-  try {
-    await request(engine, what, ask, { signal, timeoutMs: 60_000 });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await request(engine, what, ask, { signal, timeoutMs: 60_000 }).catch(ignoreNotFound);
 }
 
 /**

@@ -52,6 +52,11 @@ export function isNotFound(error: unknown): boolean {
   return causes(error).some((cause) => statusOf(cause) === 404);
 }
 
+/** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}
+
 /**
  * Whether the engine said that the object already exists, is in use, or is in a state that does not allow the request.
  */

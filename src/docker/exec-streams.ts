@@ -1,10 +1,8 @@
 import { addAbortSignal, type Readable, type Writable } from 'node:stream';
 import { throwIfCancelled } from '../domain/failure';
-import { shortContainerId } from '../domain/format';
-import { text } from '../domain/text';
 import { Demultiplexer } from './demux';
 import { type Engine, request } from './engine';
-import { waitForExitCode } from './exec';
+import { notRunIn, startExec, waitForExitCode } from './exec';
 
 export interface ExecStreams {
   /** If omitted, the program's input stays open, and nothing is read. */
@@ -28,17 +26,8 @@ export async function execWithStreams(
   { stdin, stdout, stderr, signal }: ExecStreams,
   firstInput?: string,
 ): Promise<number> {
-  const what = text('"{0}" could not be run in container {1}', command[0] ?? '', shortContainerId(id));
-  const open = async (abortSignal: AbortSignal) => {
-    const exec = await engine.docker.getContainer(id).exec({
-      ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: false },
-      Cmd: [...command],
-      abortSignal,
-    });
-    const stream = await exec.start({ hijack: true, stdin: true, Tty: false });
-    if (abortSignal.aborted) stream.destroy();
-    return { exec, stream };
-  };
+  const what = notRunIn(id, command);
+  const open = (abortSignal: AbortSignal) => startExec(engine, id, command, abortSignal);
   const { exec, stream } = await request(engine, what, open, { signal });
   addAbortSignal(signal, stream);
   if (firstInput !== undefined) stream.write(firstInput);

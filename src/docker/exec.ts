@@ -1,9 +1,10 @@
 import { isIP } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type Dockerode from 'dockerode';
 import { isError } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
-import { text } from '../domain/text';
+import { type Text, text } from '../domain/text';
 import { Demultiplexer, SocketLike, type Source, saysNotRun } from './demux';
 import { type Engine, request } from './engine';
 
@@ -21,6 +22,24 @@ interface ExecOptions {
   readonly timeoutMs?: number;
 }
 
+export const notRunIn = (id: string, cmd: readonly string[]): Text =>
+  text('"{0}" could not be run in container {1}', cmd[0] ?? '', shortContainerId(id));
+
+/** Starts a program in a container and connects to it, by default to its input too. Call it within a request. */
+export async function startExec(
+  engine: Engine,
+  id: string,
+  cmd: readonly string[],
+  abortSignal: AbortSignal,
+  options: Dockerode.ExecCreateOptions = {},
+): Promise<{ exec: Dockerode.Exec; stream: Duplex }> {
+  const asked = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: false, ...options };
+  const exec = await engine.docker.getContainer(id).exec({ ...asked, Cmd: [...cmd], abortSignal });
+  const stream = await exec.start({ hijack: true, stdin: asked.AttachStdin, Tty: asked.Tty, abortSignal });
+  if (abortSignal.aborted) stream.destroy();
+  return { exec, stream };
+}
+
 /**
  * Runs a program in a running container until it exits. A nonzero exit code is a result, not an error. On timeout or
  * cancellation we only stop listening: the engine has no way to end the program.
@@ -32,20 +51,10 @@ export function exec(
   cmd: readonly string[],
   options: ExecOptions = {},
 ): Promise<ExecResult> {
-  const what = text('"{0}" could not be run in container {1}', cmd[0] ?? '', shortContainerId(id));
   const run = async (abortSignal: AbortSignal): Promise<ExecResult> => {
-    const made = await engine.docker.getContainer(id).exec({
-      ...{ AttachStdout: true, AttachStderr: true, Tty: false },
-      Cmd: [...cmd],
-      ...(options.user ? { User: options.user } : {}),
-      abortSignal,
-    });
-    const stream = await made.start({ hijack: true, stdin: false, Tty: false, abortSignal });
-    const stop = (): void => {
-      stream.destroy();
-    };
-    if (abortSignal.aborted) stop();
-    abortSignal.addEventListener('abort', stop, { once: true });
+    const asked = { AttachStdin: false, ...(options.user && { User: options.user }) };
+    const { exec: made, stream } = await startExec(engine, id, cmd, abortSignal, asked);
+    abortSignal.addEventListener('abort', () => stream.destroy(), { once: true });
     const said: Record<'stdout' | 'stderr', Buffer[]> = { stdout: [], stderr: [] };
     const demultiplexer = new Demultiplexer((source, piece) => {
       said[source === 'stdout' ? 'stdout' : 'stderr'].push(piece);
@@ -58,8 +67,7 @@ export function exec(
     const notRun = exitCode >= 126 && saysNotRun(stdout);
     return notRun ? { exitCode, stdout: '', stderr: stderr + stdout } : { exitCode, stdout, stderr };
   };
-  const bounds = { signal: options.signal, ...(options.timeoutMs ? { timeoutMs: options.timeoutMs } : {}) };
-  return request(engine, what, run, bounds);
+  return request(engine, notRunIn(id, cmd), run, options);
 }
 
 /**
@@ -109,11 +117,6 @@ class ExecStream extends SocketLike {
     });
   }
 
-  /** The end of the program's standard error. */
-  get stderr(): string {
-    return this.words;
-  }
-
   private accept(source: Source, piece: Buffer): void {
     if (source === 'stderr') {
       this.words = (this.words + piece.toString()).slice(-WORDS_KEPT);
@@ -153,7 +156,6 @@ class ExecStream extends SocketLike {
 }
 
 interface ExecStreamOptions {
-  readonly user?: string;
   readonly signal?: AbortSignal;
   /** Time limit for opening the stream, ms. Once open, it has none. */
   readonly timeoutMs?: number;
@@ -170,20 +172,8 @@ export async function openExec(
   cmd: readonly string[],
   options: ExecStreamOptions = {},
 ): Promise<ExecStream> {
-  const what = text('"{0}" could not be run in container {1}', cmd[0] ?? '', shortContainerId(id));
-  const open = async (abortSignal: AbortSignal): Promise<Duplex> => {
-    const exec = await engine.docker.getContainer(id).exec({
-      ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: false },
-      Cmd: [...cmd],
-      ...(options.user ? { User: options.user } : {}),
-      abortSignal,
-    });
-    const connection = await exec.start({ hijack: true, stdin: true, Tty: false, abortSignal });
-    if (abortSignal.aborted) connection.destroy();
-    return connection;
-  };
-  const bounds = { signal: options.signal, ...(options.timeoutMs ? { timeoutMs: options.timeoutMs } : {}) };
-  return new ExecStream(await request(engine, what, open, bounds));
+  const open = (abortSignal: AbortSignal) => startExec(engine, id, cmd, abortSignal);
+  return new ExecStream((await request(engine, notRunIn(id, cmd), open, options)).stream);
 }
 
 interface TunnelOptions extends ExecStreamOptions {

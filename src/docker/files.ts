@@ -2,7 +2,7 @@ import { Failure } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { isNotFound } from './engine-errors';
+import { ignoreNotFound } from './engine-errors';
 import {
   beginningOfFile,
   packFiles,
@@ -49,7 +49,7 @@ export async function readFile(
   path: string,
   signal?: AbortSignal,
 ): Promise<Buffer | undefined> {
-  const found = await readPath(engine, containerId, path, signal);
+  const found = await readArchive(engine, containerId, path, MOST_BYTES + 1, unpackPath, signal);
   if (found && !found.file)
     throw new Failure(unreadable(path, containerId), { why: 'it is not a regular file' });
   return found?.file?.content;
@@ -65,39 +65,44 @@ export async function readPlainFile(
   path: string,
   signal?: AbortSignal,
 ): Promise<UnpackedFile | undefined> {
-  return (await readPath(engine, containerId, path, signal))?.file;
+  return (await readArchive(engine, containerId, path, MOST_BYTES + 1, unpackPath, signal))?.file;
 }
 
 const unreadable = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));
 
-/** What is at a path: a regular file, or something else. Undefined if nothing is there. */
-async function readPath(
+/**
+ * Reads the archive of a path until it ends or has `enough` bytes. Undefined if the path or container does not exist.
+ * @throws Failure, also for what `unpack` throws; Cancelled
+ */
+export function readArchive<T>(
   engine: Engine,
   containerId: string,
   path: string,
+  enough: number,
+  unpack: (archive: Buffer) => T,
   signal: AbortSignal | undefined,
-): Promise<{ file: UnpackedFile | undefined } | undefined> {
-  const ask = async (abortSignal: AbortSignal): Promise<{ file: UnpackedFile | undefined }> => {
-    const asked = { path, abortSignal };
-    const stream = await engine.docker.getContainer(containerId).getArchive(asked);
+): Promise<T | undefined> {
+  const ask = async (abortSignal: AbortSignal): Promise<T> => {
+    const stream = await engine.docker.getContainer(containerId).getArchive({ path, abortSignal });
     const chunks: Buffer[] = [];
     let size = 0;
+    // Leaving the loop ends the stream.
     for await (const chunk of stream) {
-      const bytes = Buffer.from(chunk);
-      size += bytes.length;
-      if (size > MOST_BYTES) throw new Error(`it is larger than ${MOST_BYTES / 1024 / 1024} MB`);
-      chunks.push(bytes);
+      chunks.push(Buffer.from(chunk));
+      size += chunk.length;
+      if (size >= enough) break;
     }
-    // Files in a folder have the folder's name in front of theirs.
-    return { file: unpackFiles(Buffer.concat(chunks)).find((one) => !one.path.includes('/')) };
+    return unpack(Buffer.concat(chunks));
   };
-  try {
-    return await request(engine, unreadable(path, containerId), ask, { signal });
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  return request(engine, unreadable(path, containerId), ask, { signal }).catch(ignoreNotFound);
+}
+
+/** What is at a path: a regular file, or something else. */
+function unpackPath(archive: Buffer): { file: UnpackedFile | undefined } {
+  if (archive.length > MOST_BYTES) throw new Error(`it is larger than ${MOST_BYTES / 1024 / 1024} MB`);
+  // Files in a folder have the folder's name in front of theirs.
+  return { file: unpackFiles(archive).find((one) => !one.path.includes('/')) };
 }
 
 /** The most that is read of a file whose beginning is wanted, bytes. */
@@ -113,30 +118,14 @@ export async function readBeginning(
   path: string,
   signal?: AbortSignal,
 ): Promise<Buffer | undefined> {
-  const ask = async (abortSignal: AbortSignal): Promise<Buffer | undefined> => {
-    const asked = { path, abortSignal };
-    const stream = await engine.docker.getContainer(containerId).getArchive(asked);
-    let archive = Buffer.alloc(0);
-    // Leaving the loop ends the stream.
-    for await (const chunk of stream) {
-      archive = Buffer.concat([archive, Buffer.from(chunk)]);
-      if (archive.length >= BEGINNING_BYTES) break;
-    }
-    return beginningOfFile(archive);
-  };
-  try {
-    return await request(engine, unreadable(path, containerId), ask, { signal });
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  return readArchive(engine, containerId, path, BEGINNING_BYTES, beginningOfFile, signal);
 }
 
 /** Allows for files of several gigabytes, which pass through the engine's connection. ms */
 const COPY_FILE_MS = 1_800_000;
 
 /**
- * Copies a regular file to a folder in another container, keeping its name, owner, and mode. Neither container need be
+ * Copies a file or a folder into a folder of another container, keeping names, owners and modes. Neither container need be
  * running. The content is streamed and never held in memory as a whole.
  * @throws Failure, Cancelled.
  */
@@ -163,7 +152,7 @@ export async function fileSize(
   path: string,
   signal?: AbortSignal,
 ): Promise<number> {
-  const what = text('{0} of container {1} could not be read', path, shortContainerId(containerId));
+  const what = unreadable(path, containerId);
   const ask = async (abortSignal: AbortSignal): Promise<number> => {
     const asked = { path, abortSignal };
     const answer: unknown = await engine.docker.getContainer(containerId).infoArchive(asked);
@@ -180,30 +169,4 @@ function statedSize(answer: unknown): number {
   ) as { size?: unknown };
   if (typeof stat.size !== 'number') throw new Error('the engine did not report its size');
   return stat.size;
-}
-
-/** Allows for several gigabytes of data, which pass through the engine's connection. ms */
-const COPY_FOLDER_MS = 600_000;
-
-/**
- * Copies a folder to the same path in another container, keeping owners and modes. Neither container need be running.
- * @throws Failure, Cancelled.
- */
-export async function copyFolder(
-  engine: Engine,
-  from: string,
-  to: string,
-  path: string,
-  signal?: AbortSignal,
-): Promise<void> {
-  const what = text('{0} of container {1} could not be copied', path, shortContainerId(from));
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
-    const asked = { path, abortSignal };
-    const archive = await engine.docker.getContainer(from).getArchive(asked);
-    // The archive starts with the folder's own name.
-    const above = path.replace(/\/+$/, '').replace(/\/[^/]*$/, '') || '/';
-    const place = { path: above, abortSignal };
-    await engine.docker.getContainer(to).putArchive(archive, place);
-  };
-  await request(engine, what, ask, { signal, timeoutMs: COPY_FOLDER_MS });
 }

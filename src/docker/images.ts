@@ -1,12 +1,12 @@
 import { homedir } from 'node:os';
 import { addAbortSignal, Readable } from 'node:stream';
 import { Cancelled, errorMessage } from '../domain/failure';
-import { shortContainerId } from '../domain/format';
 import { isRecord } from '../domain/json';
 import { type Text, text } from '../domain/text';
 import { removeContainer } from './containers';
 import { type Engine, request, startTimeout, TimedOut } from './engine';
-import { isNotFound } from './engine-errors';
+import { ignoreNotFound } from './engine-errors';
+import { readArchive } from './files';
 import { readNdjson } from './ndjson';
 import { findLogin } from './registry-login';
 import { type Owner, ownerInHeader } from './tar';
@@ -17,22 +17,13 @@ interface ImageFacts {
   readonly entrypoint: readonly string[];
   readonly cmd: readonly string[];
   readonly user: string;
-  /** Such as `6379/tcp`. */
-  readonly exposedPorts: readonly string[];
   /** `NAME=value`. */
   readonly env: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
 }
 
 /** Whether the engine has the image locally. @throws Failure, Cancelled. */
 export async function hasImage(engine: Engine, ref: string, signal?: AbortSignal): Promise<boolean> {
-  try {
-    await inspectImage(engine, ref, signal);
-    return true;
-  } catch (error) {
-    if (isNotFound(error)) return false;
-    throw error;
-  }
+  return (await inspectImage(engine, ref, signal).catch(ignoreNotFound)) !== undefined;
 }
 
 /** The engine's images as `repository:tag`, sorted. Untagged images are omitted. @throws Failure, Cancelled. */
@@ -57,9 +48,7 @@ export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal):
       entrypoint: typeof entrypoint === 'string' ? [entrypoint] : entrypoint,
       cmd: info.Config.Cmd ?? [],
       user: info.Config.User ?? '',
-      exposedPorts: Object.keys(info.Config.ExposedPorts ?? {}),
       env: info.Config.Env ?? [],
-      labels: info.Config.Labels ?? {},
     };
   };
   return request(engine, what, ask, { signal });
@@ -249,29 +238,6 @@ export async function ownerOfFolder(
   path: string,
   signal?: AbortSignal,
 ): Promise<Owner | undefined> {
-  const what = text('{0} of container {1} could not be read', path, shortContainerId(containerId));
-  try {
-    return await request(engine, what, (abortSignal) => firstOwner(engine, containerId, path, abortSignal), {
-      signal,
-    });
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
-}
-
-/** The archive of a folder starts with the folder itself; the rest is not read. */
-async function firstOwner(
-  engine: Engine,
-  id: string,
-  path: string,
-  abortSignal: AbortSignal,
-): Promise<Owner> {
-  const stream = await engine.docker.getContainer(id).getArchive({ path, abortSignal });
-  let head = Buffer.alloc(0);
-  for await (const chunk of stream) {
-    head = Buffer.concat([head, Buffer.from(chunk)]);
-    if (head.length >= 512) break;
-  }
-  return ownerInHeader(head);
+  // The archive of a folder starts with the folder itself.
+  return readArchive(engine, containerId, path, 512, ownerInHeader, signal);
 }

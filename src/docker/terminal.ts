@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import type { Duplex } from 'node:stream';
 import { errorMessage } from '../domain/failure';
-import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { exec as run } from './exec';
+import { notRunIn, exec as run, startExec } from './exec';
 
 /** A program in a container, attached to a terminal. */
 export interface ContainerTerminal {
@@ -38,19 +36,10 @@ export async function openTerminal(
   command: readonly string[],
   options: TerminalOptions,
 ): Promise<ContainerTerminal> {
-  const what = text('"{0}" could not be run in container {1}', command[0] ?? '', shortContainerId(id));
+  const what = notRunIn(id, command);
   const mark = `TOPOLOGY_LAB_TERMINAL=${randomUUID()}`;
-  const open = async (abortSignal: AbortSignal) => {
-    const exec = await engine.docker.getContainer(id).exec({
-      ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true },
-      Cmd: [...command],
-      Env: ['TERM=xterm-256color', 'LANG=C.UTF-8', mark],
-      abortSignal,
-    });
-    const stream: Duplex = await exec.start({ hijack: true, stdin: true, Tty: true });
-    if (abortSignal.aborted) stream.destroy();
-    return { exec, stream };
-  };
+  const Env = ['TERM=xterm-256color', 'LANG=C.UTF-8', mark];
+  const open = (abortSignal: AbortSignal) => startExec(engine, id, command, abortSignal, { Tty: true, Env });
   const { exec, stream } = await request(engine, what, open, { signal: options.signal });
   let over = false;
   const end = async () => {

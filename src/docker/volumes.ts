@@ -2,7 +2,7 @@ import type { Backup } from '../domain/backup';
 import { throwIfCancelled } from '../domain/failure';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { isNotFound } from './engine-errors';
+import { ignoreNotFound } from './engine-errors';
 import { LABEL, readBackupLabel } from './labels';
 
 export interface VolumeRow {
@@ -38,61 +38,49 @@ export async function removeVolume(engine: Engine, name: string, signal?: AbortS
   const ask = async (abortSignal: AbortSignal): Promise<void> => {
     await engine.docker.getVolume(name).remove({ abortSignal });
   };
-  try {
-    await request(engine, what, ask, { signal });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await request(engine, what, ask, { signal }).catch(ignoreNotFound);
 }
 
 /** Whether a volume with exactly this name exists. @throws Failure, Cancelled. */
 export async function hasVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<boolean> {
-  const what = text('The volumes of "{0}" could not be listed', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<boolean> => {
-    // The filter also matches volumes whose names merely contain this one.
-    const { Volumes } = await engine.docker.listVolumes({ filters: { name: [name] }, abortSignal });
-    return (Volumes ?? []).some((row) => row.Name === name);
-  };
-  return request(engine, what, ask, { signal });
+  // The filter also matches volumes whose names merely contain this one.
+  return (await list(engine, { name: [name] }, signal)).some((row) => row.name === name);
 }
 
 /** The volumes that carry our topology label. @throws Failure, Cancelled. */
 export function listTopologyVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, LABEL.topology, signal);
+  return list(engine, { label: [LABEL.topology] }, signal);
 }
 
 /** The volumes that represent a lease (lease.ts); empty while nobody holds it. @throws Failure, Cancelled. */
 export function listLeaseVolumes(engine: Engine, lease: string, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, `${LABEL.lease}=${lease}`, signal);
+  return list(engine, { label: [`${LABEL.lease}=${lease}`] }, signal);
 }
 
 /** The volumes that hold backups. @throws Failure, Cancelled. */
 export function listBackupVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, LABEL.saved, signal);
+  return list(engine, { label: [LABEL.saved] }, signal);
 }
 
 /** The volumes that keep the activity of one topology, or of all. @throws Failure, Cancelled. */
 export function listActivityVolumes(engine: Engine, topology?: string): Promise<VolumeRow[]> {
-  return list(engine, topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`);
+  return list(engine, { label: [topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`] });
 }
 
 /** The volumes that keep the specs of changed topologies. @throws Failure */
 export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return list(engine, LABEL.applied);
+  return list(engine, { label: [LABEL.applied] });
 }
 
 /** The volumes that mark restores as unfinished. @throws Failure */
 export function listRestoreVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return list(engine, LABEL.restoring);
+  return list(engine, { label: [LABEL.restoring] });
 }
 
-function list(engine: Engine, label: string, signal?: AbortSignal): Promise<VolumeRow[]> {
+function list(engine: Engine, filters: Record<string, string[]>, signal?: AbortSignal): Promise<VolumeRow[]> {
   const what = text('The volumes of "{0}" could not be listed', engine.name);
   const ask = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {
-    const { Volumes } = await engine.docker.listVolumes({
-      filters: { label: [label] },
-      abortSignal,
-    });
+    const { Volumes } = await engine.docker.listVolumes({ filters, abortSignal });
     return (Volumes ?? []).map((row) => ({ name: row.Name, labels: row.Labels ?? {} }));
   };
   return request(engine, what, ask, { signal });

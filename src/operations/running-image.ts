@@ -1,17 +1,11 @@
 import { inspectContainer } from '../docker/containers';
 import type { Engine } from '../docker/engine';
-import { isNotFound } from '../docker/engine-errors';
+import { ignoreNotFound } from '../docker/engine-errors';
 import { inspectImage } from '../docker/images';
 
 /** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
 export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): Promise<string | undefined> {
-  return inspectImage(engine, image, signal).then(
-    ({ id }) => id,
-    (error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    },
-  );
+  return inspectImage(engine, image, signal).then(({ id }) => id, ignoreNotFound);
 }
 
 /**

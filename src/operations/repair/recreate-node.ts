@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { isNotFound } from '../../docker/engine-errors';
-import { copyFile, copyFolder, putFiles, readFile } from '../../docker/files';
+import { copyFile, putFiles, readFile } from '../../docker/files';
 import { exitReport } from '../../docker/logs';
 import { type ContainerDifference, type Replacement, replaceContainer } from '../../docker/replace-container';
 import { isBelow } from '../../domain/evidence';
@@ -169,7 +169,13 @@ export interface Changes {
 async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
   const oldId = containerOf(node).id;
   const folder = node.evidence?.config?.dir || OWN_FOLDER;
-  const copy = (newId: string, signal: AbortSignal) => copyFolder(engine, oldId, newId, folder, signal);
+  const copy = (newId: string, signal: AbortSignal) =>
+    copyFile(
+      engine,
+      { container: oldId, path: folder },
+      { container: newId, folder: posix.dirname(folder) },
+      signal,
+    );
   // Newer official images declare no volume, so the data may be in the container itself and would be lost with it.
   const keep = async (newId: string, signal: AbortSignal) => {
     const { Mounts } = await inspectContainer(engine, oldId, signal);

@@ -1,5 +1,5 @@
 import { inspectContainer } from '../../docker/containers';
-import { isNotFound } from '../../docker/engine-errors';
+import { ignoreNotFound } from '../../docker/engine-errors';
 import { exitReport } from '../../docker/logs';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
@@ -93,13 +93,9 @@ async function waitForState(
 ): Promise<State | undefined> {
   const engine = await monitor.connect();
   const look = async (): Promise<State | NotYet | undefined> => {
-    try {
-      const { State } = await inspectContainer(engine, containerOf(node).id, signal);
-      return isReached(State) ? State : new NotYet(`its container is ${State.Status}`);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    const found = await inspectContainer(engine, containerOf(node).id, signal).catch(ignoreNotFound);
+    const state = found?.State;
+    return !state || isReached(state) ? state : new NotYet(`its container is ${state.Status}`);
   };
   return waitUntil(what, look, { signal, timeoutMs: WITHIN_MS, everyMs: 200 });
 }

@@ -279,7 +279,7 @@ test('images are known, looked at, and a pull that cannot be done says why', asy
   expect(await listLocalImages(engine)).toContain(IMAGE);
   expect(await hasImage(engine, IMAGE)).toBe(true);
   expect(await hasImage(engine, 'no-such/image:1')).toBe(false);
-  expect((await inspectImage(engine, IMAGE)).exposedPorts).toContain('6379/tcp');
+  expect((await inspectImage(engine, IMAGE)).cmd).toContain('redis-server');
   const started = Date.now();
   const failure: unknown = await pullImage(engine, 'localhost:9/no-such/image:1').catch((e: unknown) => e);
   expect(failure).toBeInstanceOf(Failure);

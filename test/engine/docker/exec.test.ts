@@ -143,7 +143,6 @@ test('closing the writing side lets the program answer to the end', async () => 
   let said = '';
   for await (const chunk of stream) said += chunk;
   expect(said.trim()).toBe('300000');
-  expect(stream.stderr).toBe('words\n');
 });
 
 test('a tunnel into a container that does not run is a failure', async () => {

@@ -178,7 +178,7 @@ async function editsFor(
 /**
  * Repairs one finding, or all that can be repaired now. Problems that turn up on the way are only reported, because no
  * preview could have shown their repairs.
- * @param decide chooses which of two values of a key to keep; by default, both are kept
+ * If a key has two values, both are kept.
  * @throws Failure, StrategyNeeded, Cancelled
  */
 export async function repairTopology(
@@ -186,7 +186,6 @@ export async function repairTopology(
   topologyId: string,
   request: RepairRequest,
   operation: OperationContext,
-  decide: ResolveConflict = async () => 'leave',
 ): Promise<RepairResult> {
   const {
     examined: before,
@@ -201,7 +200,7 @@ export async function repairTopology(
     const next = applied.length === 0 ? first : await planAgain(app, first, request.strategy);
     const isLast = first === plans.at(-1);
     if (next) {
-      const result = await carryOut(app, before, next, isLast, operation, decide);
+      const result = await carryOut(app, before, next, isLast, operation, async () => 'leave');
       check = result;
       remarks.push(...result.remarks);
       applied.push(next);

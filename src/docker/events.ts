@@ -17,11 +17,12 @@ interface EventHandlers {
   onTrouble(error: unknown): void;
 }
 
+/** Delays between connection attempts. */
+const BACKOFF_MS = { first: 250, most: 5000 };
+
 interface EventOptions {
   /** Also report containers that this extension did not create. */
   readonly foreign?: boolean;
-  /** Delays between connection attempts, ms. */
-  readonly backoff?: { readonly first: number; readonly most: number };
   /** How often to ping the engine, and how soon it must reply, ms. */
   readonly pings?: Pings;
 }
@@ -98,7 +99,7 @@ class EventWatch {
 
   /** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
   async run(): Promise<void> {
-    const { first, most } = this.options.backoff ?? { first: 250, most: 5000 };
+    const { first, most } = BACKOFF_MS;
     let wait = first;
     void this.watchForSilence();
     while (!this.signal.aborted) {

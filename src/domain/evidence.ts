@@ -189,7 +189,6 @@ export interface ConfigEvidence {
   readonly access: ServerAccess;
   /** How it logs in to its master; undefined: without a password. */
   readonly masterLogin: ShownLogin | undefined;
-  readonly protectedMode: boolean;
   /** 0: a master accepts writes even without replicas. */
   readonly minReplicasToWrite: number;
   /** Seconds. */

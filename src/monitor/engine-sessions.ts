@@ -74,13 +74,15 @@ interface Ending {
   dispose(): void;
 }
 
+interface Attachment {
+  readonly attach: (session: EngineSession) => Ending;
+  readonly ends: Map<EngineSession, Ending>;
+}
+
 /** The engines in this window: the current one first, followed by the additional ones from the settings. */
 export class EngineSessions {
   readonly #make: (asked: string | undefined) => EngineSession;
-  readonly #attached = new Set<{
-    attach: (session: EngineSession) => Ending;
-    ends: Map<EngineSession, Ending>;
-  }>();
+  readonly #attached = new Set<Attachment>();
   #all: readonly EngineSession[];
   #addresses: EngineSession | undefined;
 
@@ -206,13 +208,7 @@ export class EngineSessions {
     for (const session of this.shown) session.dispose();
   }
 
-  #attach({
-    attach,
-    ends,
-  }: {
-    attach: (session: EngineSession) => Ending;
-    ends: Map<EngineSession, Ending>;
-  }): void {
+  #attach({ attach, ends }: Attachment): void {
     for (const session of this.shown) if (!ends.has(session)) ends.set(session, attach(session));
   }
 }

@@ -280,35 +280,19 @@ export async function restartNodes(
   return remarks;
 }
 
+const onEach =
+  (step: (name: string) => Text, act: Act) =>
+  (monitor: EngineMonitor, nodeIds: readonly string[], operation: OperationContext) =>
+    each(monitor, nodeIds, operation, step, act);
+
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
-export function pauseNodes(
-  monitor: EngineMonitor,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-): Promise<readonly Remark[]> {
-  return each(monitor, nodeIds, operation, (name) => text('Pausing {0}', name), pauseContainer);
-}
+export const pauseNodes = onEach((name) => text('Pausing {0}', name), pauseContainer);
 
 /** @throws Failure, Cancelled */
-export function unpauseNodes(
-  monitor: EngineMonitor,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-): Promise<readonly Remark[]> {
-  return each(monitor, nodeIds, operation, (name) => text('Unpausing {0}', name), unpauseContainer);
-}
+export const unpauseNodes = onEach((name) => text('Unpausing {0}', name), unpauseContainer);
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
-export function killNodes(
-  monitor: EngineMonitor,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-): Promise<readonly Remark[]> {
-  return each(
-    monitor,
-    nodeIds,
-    operation,
-    (name) => text('Killing {0}', name),
-    (engine, id, signal) => killContainer(engine, id, 'SIGKILL', signal),
-  );
-}
+export const killNodes = onEach(
+  (name) => text('Killing {0}', name),
+  (engine, id, signal) => killContainer(engine, id, 'SIGKILL', signal),
+);

@@ -97,7 +97,6 @@ function configEvidence(config: ReadonlyMap<string, string>, access: ServerAcces
           fingerprint: passwordFingerprint(password),
         }
       : undefined,
-    protectedMode: word('protected-mode') === 'yes',
     minReplicasToWrite: number('min-replicas-to-write', 'min-slaves-to-write'),
     minReplicasMaxLag: number('min-replicas-max-lag', 'min-slaves-max-lag'),
     requireFullCoverage: word('cluster-require-full-coverage') === 'yes',

@@ -22,10 +22,8 @@ export const DRILL_SETTINGS: readonly string[] = [
 export type DrillSettings = Readonly<Record<string, string>>;
 
 /** Picks settings from all that a server reported. */
-export const pickSettings = (
-  all: ReadonlyMap<string, string> | undefined,
-  names = DRILL_SETTINGS,
-): DrillSettings => Object.fromEntries([...(all ?? [])].filter(([name]) => names.includes(name)));
+export const pickSettings = (all: ReadonlyMap<string, string> | undefined): DrillSettings =>
+  Object.fromEntries([...(all ?? [])].filter(([name]) => DRILL_SETTINGS.includes(name)));
 
 export const isDrillSettings = (value: unknown): value is DrillSettings =>
   typeof value === 'object' && value !== null && Object.values(value).every((one) => typeof one === 'string');

@@ -303,12 +303,6 @@ export function holdMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): HoldMeth
   return atLeast(server, 5, 0) ? 'refuse' : undefined;
 }
 
-/** A completed step and its time, in ms since the handover began. */
-export interface LoggedStep {
-  readonly atMs: number;
-  readonly what: Text;
-}
-
 /** How a handover went, as measured. */
 export interface FailoverOutcome {
   readonly from: string;
@@ -323,7 +317,6 @@ export interface FailoverOutcome {
   readonly remarks?: readonly Text[];
   /** The old master if it is stopped and could not be reconfigured. It would come back as a second master. */
   readonly untold?: string | undefined;
-  readonly steps: readonly LoggedStep[];
   /** The final checks that all nodes agree, with evidence. */
   readonly checks: readonly Check[];
 }

@@ -22,12 +22,6 @@ export class Ring implements Iterable<Point> {
   #next = 0;
   #length = 0;
 
-  static from(data: SeriesData): Ring {
-    const ring = new Ring();
-    ring.append(data);
-    return ring;
-  }
-
   get length(): number {
     return this.#length;
   }
@@ -55,18 +49,12 @@ export class Ring implements Iterable<Point> {
     for (let i = 0; i < this.#length; i++) yield this.#point(i);
   }
 
-  /**
-   * The highest value after `from` and up to `to`; undefined if none is known. Allocates nothing, because it is called
-   * for every replica each second.
-   * @param from ms since 1970
-   */
-  highest(from = 0, to = Number.POSITIVE_INFINITY): number | undefined {
+  /** Undefined if no value is known. Copies no points, because it is called for every replica each second. */
+  highest(): number | undefined {
     let highest: number | undefined;
-    for (let slot = 0; slot < this.#length; slot++) {
-      const at = this.#at[slot] ?? 0;
-      const value = this.#value[slot] ?? Number.NaN;
-      if (at > from && at <= to && value > (highest ?? Number.NEGATIVE_INFINITY)) highest = value;
-    }
+    this.visit(0, (_, value) => {
+      if (value > (highest ?? Number.NEGATIVE_INFINITY)) highest = value;
+    });
     return highest;
   }
 

@@ -130,7 +130,6 @@ async function carryOut(
     heldMs: 0,
     lostBytes: undefined,
     untold: untold?.find((ref) => ref.id === old?.id)?.name,
-    steps: steps.steps,
     checks,
     ...(await readConsequences(to, readiness, steps.remarks)),
   };

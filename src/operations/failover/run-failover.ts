@@ -103,7 +103,7 @@ export async function execute(
     await rejoinAsReplicas(monitor, topology, data, plan.to, steps);
   }
   const consequences = await readConsequences(roles.to, readiness, steps.remarks);
-  return { from: plan.master.name, to: plan.to.name, ...outcome, ...consequences, steps: steps.steps };
+  return { from: plan.master.name, to: plan.to.name, ...outcome, ...consequences };
 
   /**
    * A node that died before it had saved its new role would otherwise return in its old one.

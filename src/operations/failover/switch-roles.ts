@@ -3,7 +3,6 @@ import { assertChecks, type Check } from '../../domain/checks';
 import {
   DROP_CLIENTS,
   type FailoverOutcome,
-  type LoggedStep,
   type NodeRef,
   PROMOTE,
   RELEASE,
@@ -334,9 +333,8 @@ export async function proveRoles(
   return [...links, await proveWrite(master, replicas, undefined, SETTLE_MS, NEVER)];
 }
 
-/** Reports each step as it happens and records it with its time. */
+/** Reports each step as it happens and logs it with its time. */
 export class StepLog {
-  readonly steps: LoggedStep[] = [];
   /** What the outcome has to mention. */
   readonly remarks: Text[] = [];
   readonly #began = performance.now();
@@ -350,7 +348,6 @@ export class StepLog {
 
   note(what: Text): void {
     const atMs = Math.round((performance.now() - this.#began) * 10) / 10;
-    this.steps.push({ atMs, what });
     this.#log.debug(`${atMs} ms: ${render(what)}`);
     this.#operation.step(what);
   }

@@ -26,6 +26,7 @@ import {
   countMoves,
   keysIn,
   type MigrationNode,
+  monitoredOwners,
   type SlotState,
   setSlots,
   waitForLateGossip,
@@ -44,29 +45,32 @@ const BETWEEN_MS = 500;
 const MOST_LOOKS = 8;
 
 /** Closes slots that are open on both sides. @returns the longest time that a source was blocked, in ms */
-type CloseWays = (migration: MigrationContext, ways: readonly CountedMove[]) => Promise<number>;
+type CloseWays = (
+  migration: MigrationContext,
+  ways: readonly CountedMove[],
+  budgetMs: number,
+) => Promise<number>;
 
 /**
  * Closes every open slot of a topology, based only on what its nodes report. Slots whose owner is certain come first.
+ * @param budgetMs the longest that one call may block a source, in ms
  * @throws Failure with the slots that cannot be closed and the reason, after closing the others
  */
 async function closeOpenSlots(
+  what: Text,
+  closeWays: CloseWays,
   monitor: EngineMonitor,
   migrations: Migrations,
   topologyId: string,
-  what: Text,
-  closeWays: CloseWays,
   operation: OperationContext,
+  budgetMs = DEFAULT_BUDGET_MS,
 ): Promise<MigrationResult> {
   const topology = await withCurrentRoles(monitor, topologyId, operation.signal, operation);
   const closings = closingsOf(topology);
   const slots = openIn(closings);
   operation.step(text('{0}: {1} open slots of {2}', what, slots, topology.name));
   const count = ({ forward }: Closings) =>
-    countMoves(movesOfSlots(forward), async (id) => ({
-      name: topology.nodes.find((n) => n.id === id)?.name ?? id,
-      control: await monitor.connectionTo(id),
-    }));
+    countMoves(movesOfSlots(forward), monitoredOwners(monitor, topology));
   const ways = await count(closings);
   const size = { method: 'keyByKey', slots, keys: keysIn(ways) } as const;
   return migrate(monitor, migrations, topology, size, operation, async (migration) => {
@@ -75,7 +79,7 @@ async function closeOpenSlots(
     const close = async (found: Closings, counted: readonly CountedMove[]) => {
       await migration.control.proveLock();
       await clearOpenSlots(found.settle, closed, migration);
-      longestMs = Math.max(longestMs, await closeWays(migration, counted));
+      longestMs = Math.max(longestMs, await closeWays(migration, counted, budgetMs));
       for (const { slot } of found.forward) closed.add(slot);
       demandNoneStuck(found, topology);
     };
@@ -185,50 +189,22 @@ function demandNoneStuck({ stuck }: Closings, topology: TopologySnapshot): void 
 /**
  * Finishes an interrupted migration, whoever ran it: open slots continue to their targets. Slots that had not been
  * started stay where they are, because nothing records that they were to be moved.
- * @param budgetMs the longest that one call may block a source, in ms
- * @throws Failure with the slots that cannot be closed and the reason
  */
-export function finishMigration(
-  monitor: EngineMonitor,
-  migrations: Migrations,
-  topologyId: string,
-  operation: OperationContext,
-  budgetMs = DEFAULT_BUDGET_MS,
-): Promise<MigrationResult> {
-  return closeOpenSlots(
-    monitor,
-    migrations,
-    topologyId,
-    text('Finishing the migration'),
-    async (migration, ways) => {
-      await migration.room.demand(ways);
-      return moveKeyByKey(slotTransfers(migration, ways, 'resumed'), { ...migration, budgetMs });
-    },
-    operation,
-  );
+export const finishMigration = closeOpenSlots.bind(undefined, text('Finishing the migration'), moveOn);
+
+async function moveOn(
+  migration: MigrationContext,
+  ways: readonly CountedMove[],
+  budgetMs: number,
+): Promise<number> {
+  await migration.room.demand(ways);
+  return moveKeyByKey(slotTransfers(migration, ways, 'resumed'), { ...migration, budgetMs });
 }
 
 /**
  * Returns open slots to their owners, whoever opened them. Slots that have moved completely stay where they are.
- * @param budgetMs the longest that one call may block a source, in ms
- * @throws Failure with the slots that cannot be closed and the reason
  */
-export function undoMigration(
-  monitor: EngineMonitor,
-  migrations: Migrations,
-  topologyId: string,
-  operation: OperationContext,
-  budgetMs = DEFAULT_BUDGET_MS,
-): Promise<MigrationResult> {
-  return closeOpenSlots(
-    monitor,
-    migrations,
-    topologyId,
-    text('Undoing the migration'),
-    undo(budgetMs),
-    operation,
-  );
-}
+export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the migration'), undo);
 
 /**
  * A slot that has lost no keys yet is closed where it is. One with keys on both sides is finished and then moved back:
@@ -236,7 +212,11 @@ export function undoMigration(
  * that the keys on the other side do not exist. If the target rejects a key, the slot's direction is reversed instead.
  * A key with different values on both sides leaves the slot open, with its owner.
  */
-const undo = (budgetMs: number) => async (migration: MigrationContext, ways: readonly CountedMove[]) => {
+async function undo(
+  migration: MigrationContext,
+  ways: readonly CountedMove[],
+  budgetMs: number,
+): Promise<number> {
   const options = { ...migration, budgetMs };
   const parted: CountedMove[] = [];
   for (const way of ways) {
@@ -275,7 +255,7 @@ const undo = (budgetMs: number) => async (migration: MigrationContext, ways: rea
   migration.counter.slotsDone = before;
   const back = parted.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
   return Math.max(forth, await moveKeyByKey(slotTransfers(migration, back, kind), options));
-};
+}
 
 /**
  * Reverses half-moved slots: the target becomes their owner and migrates them to the old one. Keys that have left can

@@ -9,7 +9,7 @@ import { text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { estimateBytes } from './measure-slots';
-import { countMoves, keysIn } from './migration-node';
+import { countMoves, keysIn, monitoredOwners } from './migration-node';
 
 /** Cost of moving slots in ms, measured on a small machine (test/bench/reshard.ts); only a rough guide elsewhere. */
 const COST: Readonly<Record<MoveMethod, { start: number; slot: number; key: number; megabyte: number }>> = {
@@ -29,10 +29,7 @@ export async function estimateMigration(
   await monitor.connect();
   const topology = existing(monitor.store.get(topologyId));
   const nodeOf = (id: string) => topology.nodes.find((n) => n.id === id);
-  const counted = await countMoves(moves, async (id) => ({
-    name: nodeOf(id)?.name ?? id,
-    control: await monitor.connectionTo(id),
-  }));
+  const counted = await countMoves(moves, monitoredOwners(monitor, topology));
   const sizes = await Promise.all(
     counted.map(async (move) => {
       const { name = move.from, answer } = nodeOf(move.from) ?? {};

@@ -304,3 +304,11 @@ export function countMoves(
 
 export const keysIn = (moves: readonly CountedMove[]): number =>
   moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keys }) => n + keys, 0), 0);
+
+/** For {@link countMoves}, before a migration has connections of its own. */
+export const monitoredOwners =
+  (monitor: EngineMonitor, { nodes }: TopologySnapshot) =>
+  async (id: string) => ({
+    name: nodes.find((node) => node.id === id)?.name ?? id,
+    control: await monitor.connectionTo(id),
+  });

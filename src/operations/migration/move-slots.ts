@@ -11,7 +11,7 @@ import { moveAtomically } from './atomic';
 import { moveKeyByKey, type SlotTransfer } from './key-by-key';
 import { type MigrationContext, migrate } from './migrate';
 import { CircuitBreaker } from './migrate-keys';
-import { type CountedMove, countKeys, countMoves, keysIn } from './migration-node';
+import { type CountedMove, countKeys, countMoves, keysIn, monitoredOwners } from './migration-node';
 import type { Migrations } from './running-migrations';
 import { lostCompactionRules, refuseLostRules } from './time-series-rules';
 
@@ -47,10 +47,7 @@ export async function moveSlots(
     });
   const chosen = chooseMethod(topology, moves);
   const method = options.method ?? chosen.method;
-  const counted = await countMoves(moves, async (id) => ({
-    name: topology.nodes.find((n) => n.id === id)?.name ?? id,
-    control: await monitor.connectionTo(id),
-  }));
+  const counted = await countMoves(moves, monitoredOwners(monitor, topology));
   const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
   const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
   operation.step(text('Moving {0} slots of {1}', slots, topology.name));

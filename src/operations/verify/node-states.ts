@@ -76,12 +76,7 @@ async function whySilent(monitor: EngineMonitor, { id }: NodeSnapshot): Promise<
   }
 }
 
-interface State {
-  readonly Status: string;
-  readonly Running: boolean;
-  readonly Paused: boolean;
-  readonly ExitCode: number;
-}
+type State = Awaited<ReturnType<typeof inspectContainer>>['State'];
 
 /** @returns undefined if the container is gone, as one that was started with `--rm` is after it has stopped */
 async function waitForState(

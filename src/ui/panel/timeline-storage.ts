@@ -59,12 +59,7 @@ export class TimelineStorage {
   dispose(): void {
     for (const end of this.#unsubscribe) end();
     // The engine may only have been hidden and can be shown again.
-    void this.#write();
-  }
-
-  /** Writes pending changes immediately. */
-  async flush(): Promise<void> {
-    await this.#write();
+    void this.flush();
   }
 
   #listed(): void {
@@ -98,10 +93,11 @@ export class TimelineStorage {
   #later(id: string): void {
     if (this.#store.get(id)?.origin === 'created') return;
     this.#changed.add(id);
-    this.#timer ??= setTimeout(() => void this.#write(), WRITE_MS);
+    this.#timer ??= setTimeout(() => void this.flush(), WRITE_MS);
   }
 
-  async #write(): Promise<void> {
+  /** Writes pending changes immediately. */
+  async flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const changed = [...this.#changed];

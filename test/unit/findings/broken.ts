@@ -41,7 +41,6 @@ export const config: ConfigEvidence = {
   dir: '/data',
   access: { unnamed: 'open', users: ['default'] },
   masterLogin: undefined,
-  protectedMode: false,
   minReplicasToWrite: 0,
   minReplicasMaxLag: 10,
   requireFullCoverage: true,

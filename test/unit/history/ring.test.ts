@@ -31,7 +31,8 @@ test('travels as JSON, gaps as null, whole or what is newer', () => {
   expect(JSON.stringify({ ring })).toBe('{"ring":{"at":[1,2,3],"value":[10,null,30]}}');
   expect(ring.toJSON(2)).toEqual({ at: [3], value: [30] });
   expect(ring.lastOf(1).map((p) => p.at)).toEqual([2, 3]);
-  const page = Ring.from(JSON.parse(JSON.stringify(ring)));
+  const page = new Ring();
+  page.append(JSON.parse(JSON.stringify(ring)));
   expect([...page].map((p) => p.value)).toEqual([10, Number.NaN, 30]);
   page.append({ at: [3, 4], value: [99, 40] });
   expect([...page].map((p) => p.value)).toEqual([10, Number.NaN, 30, 40]);

@@ -6,10 +6,12 @@ import type { MigrationEnd, MigrationProgress } from '../../domain/migration/mig
 import type { ConnectedProgram } from '../../domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { render, type Text, text } from '../../domain/text';
-import type { TimelineChange, TimelineEntry } from '../../domain/timeline/entry';
 import { MOST_ENTRIES } from '../../domain/timeline/timeline';
 import { usesTls } from '../../domain/topology';
+import type { Diagnostics } from '../../monitor/diagnostics';
+import type { ReplicationHistory } from '../../monitor/replication-history';
 import type { EngineStatus } from '../../monitor/store';
+import type { Timelines } from '../../monitor/timelines';
 import type { MigrationStatus, PageSnapshot, PageUpdate, ToPage, UpdatedNode } from '../../protocol';
 
 /** The store's current state, as far as it concerns one page. */
@@ -27,32 +29,23 @@ interface PageSource {
 
 /** Where the data comes from that is recorded over time. */
 export interface Records {
-  readonly history: HistorySource & { outages(topologyId: string): readonly OutagePeriod[] };
-  readonly timeline: TimelineSource;
+  readonly history: Pick<ReplicationHistory, 'read' | 'outages'>;
+  readonly timeline: Pick<Timelines, 'revision' | 'latest' | 'since' | 'onChange'>;
   readonly migrations: MigrationSource;
-  readonly findings: FindingsSource & { notChecked?(topologyId: string): Text | undefined };
+  readonly findings: Pick<Diagnostics, 'of' | 'notChecked' | 'onChange'>;
 }
 
-/** Empty records, for callers that keep none. */
-export const NO_RECORDS: Records = {
-  history: { read: () => ({}), outages: () => [] },
-  timeline: {
-    revision: () => 0,
-    latest: () => [],
-    since: () => ({ changed: [], removed: [] }),
-    onChange: () => () => {},
-  },
-  migrations: { of: () => undefined, ended: () => undefined, onChange: () => () => {} },
-  findings: { of: () => [], onChange: () => () => {} },
-};
+/** How many entries a page initially receives, not counting older ones that hold a drill report. */
+const AT_FIRST = 200;
 
 /** Tracks what a page has received and computes the messages that bring it up to date. Sends nothing itself. */
 export class PageFeed {
   readonly #translations: () => Readonly<Record<string, string>>;
   readonly #history: HistoryFeed;
-  readonly #timeline: TimelineFeed;
-  readonly #migration: MigrationFeed;
-  readonly #findings: FindingsFeed;
+  readonly #records: Records;
+  #timelineRevision = 0;
+  #migration: MigrationStatus = {};
+  #findings: readonly Finding[] = [];
   #sent: PageSnapshot | undefined;
   #programs: readonly ConnectedProgram[] = [];
   #outages: readonly OutagePeriod[] = [];
@@ -60,12 +53,10 @@ export class PageFeed {
   #gone = false;
   #trouble = '';
 
-  constructor(translations: () => Readonly<Record<string, string>>, records: Records = NO_RECORDS) {
+  constructor(translations: () => Readonly<Record<string, string>>, records: Records) {
     this.#translations = translations;
     this.#history = new HistoryFeed(records.history);
-    this.#timeline = new TimelineFeed(records.timeline);
-    this.#migration = new MigrationFeed(records.migrations);
-    this.#findings = new FindingsFeed(records.findings);
+    this.#records = records;
   }
 
   /** The page was reloaded and has lost all data. */
@@ -73,8 +64,7 @@ export class PageFeed {
     this.#sent = undefined;
     this.#gone = false;
     this.#trouble = '';
-    this.#migration.forget();
-    this.#findings.forget();
+    this.#migration = {};
   }
 
   /** The messages that bring the page up to date; none if it already is. */
@@ -88,13 +78,7 @@ export class PageFeed {
       else if (update) {
         messages.push({ kind: 'update', update, now, history: this.#history.news(topology.id) });
       }
-      const happened = first ? undefined : this.#timeline.news(topology.id);
-      if (happened) messages.push({ kind: 'timeline', ...happened });
-      const migration = this.#migration.news(topology.id);
-      if (migration) messages.push({ kind: 'migration', ...migration });
-      if (first) this.#findings.forget();
-      const findings = this.#findings.news(topology.id);
-      if (findings) messages.push({ kind: 'findings', findings });
+      messages.push(...this.#recorded(topology.id));
       // A hydrated page has no programs.
       if (!deepEqual(programs, first ? [] : this.#programs)) messages.push({ kind: 'programs', programs });
       this.#programs = programs;
@@ -117,6 +101,24 @@ export class PageFeed {
     return messages;
   }
 
+  /** Progress and findings stay the same objects until they change. */
+  *#recorded(id: string): Generator<ToPage> {
+    const { timeline, migrations } = this.#records;
+    if (timeline.revision(id) !== this.#timelineRevision) {
+      const change = timeline.since(id, this.#timelineRevision);
+      this.#timelineRevision = timeline.revision(id);
+      if (change.changed.length + change.removed.length > 0) yield { kind: 'timeline', ...change };
+    }
+    const [progress, ended] = [migrations.of(id), migrations.ended(id)];
+    if (progress !== this.#migration.progress || ended !== this.#migration.ended)
+      yield { kind: 'migration', progress, ended };
+    this.#migration = { progress, ended };
+    const findings = this.#records.findings.of(id);
+    if (findings !== this.#findings && findings.length + this.#findings.length > 0)
+      yield { kind: 'findings', findings };
+    this.#findings = findings;
+  }
+
   #hydration(
     snapshot: PageSnapshot,
     tls: true | undefined,
@@ -126,6 +128,9 @@ export class PageFeed {
     // A discovered topology changes its shape when sentinels start to monitor it; the page is then rebuilt.
     if (this.#sent?.shape === snapshot.shape) return undefined;
     const engineName = engine.kind === 'idle' ? '' : engine.name;
+    const entries = this.#records.timeline.latest(snapshot.id, MOST_ENTRIES);
+    this.#timelineRevision = this.#records.timeline.revision(snapshot.id);
+    this.#findings = [];
     return {
       kind: 'hydrate',
       snapshot,
@@ -134,7 +139,7 @@ export class PageFeed {
       translations: this.#translations(),
       now,
       history: this.#history.whole(snapshot.id),
-      timeline: this.#timeline.whole(snapshot.id),
+      timeline: entries.filter((entry, i) => entry.drill || i >= entries.length - AT_FIRST),
     };
   }
 }
@@ -189,39 +194,7 @@ function updated(node: NodeSnapshot, before: NodeSnapshot | undefined): UpdatedN
     : node;
 }
 
-interface FindingsSource {
-  /** Current findings of a topology, worst first. The array stays the same object until they change. */
-  of(topologyId: string): readonly Finding[];
-  /** Calls back with the id of each topology whose findings changed. @returns a function that unsubscribes */
-  onChange(listener: (topologyId: string) => void): () => void;
-}
-
-/** Tracks which findings a page has received. */
-export class FindingsFeed {
-  readonly #source: FindingsSource;
-  #sent: readonly Finding[] = [];
-
-  constructor(source: FindingsSource) {
-    this.#source = source;
-  }
-
-  /** The page was reloaded and has no findings. */
-  forget(): void {
-    this.#sent = [];
-  }
-
-  /** All findings if they differ from what the page has; otherwise undefined. */
-  news(topologyId: string): readonly Finding[] | undefined {
-    const now = this.#source.of(topologyId);
-    if (now === this.#sent || (now.length === 0 && this.#sent.length === 0)) return undefined;
-    this.#sent = now;
-    return now;
-  }
-}
-
-interface HistorySource {
-  read(topologyId: string, has?: ReadonlyMap<string, number>): HistoryData;
-}
+type HistorySource = Pick<ReplicationHistory, 'read'>;
 
 /** Tracks which points a page has received, so that each is sent only once. */
 export class HistoryFeed {
@@ -256,68 +229,6 @@ export interface MigrationSource {
   ended(topologyId: string): MigrationEnd | undefined;
   /** Calls back with the id of each topology whose migration changed. @returns a function that unsubscribes */
   onChange(listener: (topologyId: string) => void): () => void;
-}
-
-/** Tracks which migration status a page has received, so that only changes are sent. */
-export class MigrationFeed {
-  readonly #source: MigrationSource;
-  #told: MigrationStatus = {};
-
-  constructor(source: MigrationSource) {
-    this.#source = source;
-  }
-
-  /** The page was reloaded and knows of no migration. */
-  forget(): void {
-    this.#told = {};
-  }
-
-  /** The status if it differs from what the page has. Progress is a new object whenever anything in it changes. */
-  news(topologyId: string): MigrationStatus | undefined {
-    const news = { progress: this.#source.of(topologyId), ended: this.#source.ended(topologyId) };
-    if (news.progress === this.#told.progress && news.ended === this.#told.ended) return undefined;
-    this.#told = news;
-    return news;
-  }
-}
-
-interface TimelineSource {
-  /** Increases with every change of a topology's timeline. */
-  revision(topologyId: string): number;
-  /** The newest entries, oldest first. */
-  latest(topologyId: string, most: number): readonly TimelineEntry[];
-  since(topologyId: string, revision: number): TimelineChange;
-  /** Calls back with the id of each topology whose timeline changed. @returns a function that unsubscribes */
-  onChange(listener: (topologyId: string) => void): () => void;
-}
-
-/** How many entries a page initially receives, not counting older ones that hold a drill report. */
-const AT_FIRST = 200;
-
-/** Tracks which timeline entries a page has received. */
-class TimelineFeed {
-  readonly #source: TimelineSource;
-  #revision = 0;
-
-  constructor(source: TimelineSource) {
-    this.#source = source;
-  }
-
-  /** The newest entries, for a page that has none. */
-  whole(topologyId: string): readonly TimelineEntry[] {
-    this.#revision = this.#source.revision(topologyId);
-    const all = this.#source.latest(topologyId, MOST_ENTRIES);
-    return all.filter((entry, i) => entry.drill || i >= all.length - AT_FIRST);
-  }
-
-  /** What changed since the page was last updated; undefined if nothing did. */
-  news(topologyId: string): TimelineChange | undefined {
-    const revision = this.#source.revision(topologyId);
-    if (revision === this.#revision) return undefined;
-    const change = this.#source.since(topologyId, this.#revision);
-    this.#revision = revision;
-    return change.changed.length + change.removed.length > 0 ? change : undefined;
-  }
 }
 
 /**

@@ -78,25 +78,18 @@ export class Panel implements vscode.Disposable {
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#soon();
     });
-    const ended = options.records.timeline.onChange((id) => {
-      if (id === topologyId) this.#soon();
-    });
-    const settled = options.records.migrations.onChange((id) => {
-      if (id === topologyId) this.#soon();
-    });
-    const examined = options.records.findings.onChange((id) => {
-      if (id === topologyId) this.#soon();
-    });
+    const { timeline, migrations, findings } = options.records;
+    const recorded = [timeline, migrations, findings].map((source) =>
+      source.onChange((id) => {
+        if (id === topologyId) this.#soon();
+      }),
+    );
     const typed = transcriptOf(options.monitor, topologyId).onChange((news) => {
       // A page that is loaded later asks for a replay.
       if (this.#visible) this.#post({ kind: 'console', ...news });
     });
     this.#subscriptions = [
-      new vscode.Disposable(typed),
-      new vscode.Disposable(unsubscribe),
-      new vscode.Disposable(ended),
-      new vscode.Disposable(settled),
-      new vscode.Disposable(examined),
+      ...[typed, unsubscribe, ...recorded].map((end) => new vscode.Disposable(end)),
       panel.webview.onDidReceiveMessage((message) => this.#receive(message)),
       panel.onDidChangeViewState(() => this.#attend()),
     ];
@@ -163,7 +156,7 @@ export class Panel implements vscode.Disposable {
       now: now(),
       programs,
       outages,
-      notChecked: this.#options.records.findings.notChecked?.(this.#id),
+      notChecked: this.#options.records.findings.notChecked(this.#id),
     });
   }
 

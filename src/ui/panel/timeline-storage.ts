@@ -2,9 +2,10 @@ import type { Memento } from 'vscode';
 import { errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { isTimelineEntry, type TimelineEntry } from '../../domain/timeline/entry';
-import { entryAlone, type KeptEntry } from '../../domain/timeline/kept-entry';
+import { entryAlone } from '../../domain/timeline/kept-entry';
 import { KEPT_MS, MOST_ENTRIES } from '../../domain/timeline/timeline';
 import type { Store } from '../../monitor/store';
+import type { Timelines } from '../../monitor/timelines';
 
 /** How long changes are collected before they are written, ms. */
 const WRITE_MS = 1000;
@@ -18,11 +19,7 @@ const DRILLS_KEPT_MS = 30 * KEPT_MS;
 const PREFIX = 'timeline:';
 
 /** The timelines of a session, as far as storage needs them. */
-interface KeptTimelines {
-  latest(topologyId: string, most: number): readonly TimelineEntry[];
-  join(topologyId: string, entries: readonly KeptEntry[]): void;
-  onChange(listener: (topologyId: string) => void): () => void;
-}
+type KeptTimelines = Pick<Timelines, 'latest' | 'join' | 'onChange'>;
 
 /**
  * Keeps the timelines of discovered topologies across reloads, in the workspace's storage. Those of other topologies are

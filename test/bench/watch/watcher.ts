@@ -6,7 +6,8 @@ import { Diagnostics } from '../../../src/monitor/diagnostics';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Timelines } from '../../../src/monitor/timelines';
-import { NO_RECORDS, PageFeed } from '../../../src/ui/panel/page-feed';
+import { PageFeed } from '../../../src/ui/panel/page-feed';
+import { NO_RECORDS } from '../../unit/panel/no-records';
 
 /** What the bench tells this process. */
 export interface Order {

@@ -4,7 +4,7 @@ import { migrationEnd, migrationLine } from '../../../src/domain/migration/migra
 import { render, text } from '../../../src/domain/text';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { parseToHost, parseToPage } from '../../../src/protocol';
-import { MigrationFeed } from '../../../src/ui/panel/page-feed';
+import { feedOf } from '../panel/no-records';
 
 const progress: MigrationProgress = {
   state: 'running',
@@ -53,8 +53,8 @@ describe('a migration in words', () => {
 
 test('a page is told how a migration goes and how it ended, each once, and anew when it begins anew', async () => {
   const migrations = new Migrations();
-  const feed = new MigrationFeed(migrations);
-  expect(feed.news('t')).toBeUndefined();
+  const { feed, news } = feedOf('migration', { migrations });
+  expect(news()).toBeUndefined();
   let finish = () => {};
   const over = migrations.run('t', new AbortController(), async (_, tell) => {
     tell(progress);
@@ -62,11 +62,11 @@ test('a page is told how a migration goes and how it ended, each once, and anew 
       finish = resolve;
     });
   });
-  expect(feed.news('t')).toEqual({ progress, ended: undefined });
-  expect(feed.news('t')).toBeUndefined();
+  expect(news()).toEqual({ kind: 'migration', progress, ended: undefined });
+  expect(news()).toBeUndefined();
   expect(migrations.running).toEqual(['t']);
   migrations.pause('t');
-  expect(feed.news('t')?.progress?.state).toBe('paused');
+  expect(news()?.progress?.state).toBe('paused');
   migrations.cancel('t');
   expect(migrations.running).toEqual([]);
   finish();
@@ -78,11 +78,11 @@ test('a page is told how a migration goes and how it ended, each once, and anew 
     remarks: [],
   } as const;
   migrations.conclude('t', ended);
-  expect(feed.news('t')).toEqual({ progress: undefined, ended });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
   feed.forget();
-  expect(feed.news('t')).toEqual({ progress: undefined, ended });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
   await migrations.run('t', new AbortController(), async () => {});
-  expect(feed.news('t')).toEqual({ progress: undefined, ended: undefined });
+  expect(news()).toEqual({ kind: 'migration', progress: undefined, ended: undefined });
 });
 
 describe('what travels between page and host is checked', () => {

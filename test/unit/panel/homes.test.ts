@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { NO_RECORDS } from '../../../src/ui/panel/page-feed';
 import { homesOn } from '../../../src/ui/panel/panels';
 import { on, put, sessionsWith } from '../monitor/unreachable-sessions';
+import { NO_RECORDS } from './no-records';
 
 test('a panel’s home is the engine that has its topology, or else the current one', async () => {
   const sessions = sessionsWith('a', 'b');

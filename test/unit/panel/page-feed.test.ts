@@ -5,6 +5,7 @@ import { defaultSpec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import type { EngineStatus } from '../../../src/monitor/store';
 import { diff, forPage, PageFeed } from '../../../src/ui/panel/page-feed';
+import { NO_RECORDS } from './no-records';
 
 const ready: EngineStatus = { kind: 'ready', name: 'default', version: '20.10' };
 const broken: EngineStatus = {
@@ -88,7 +89,7 @@ test('the frame alone may change', () => {
 });
 
 test('a page is hydrated first, then updated, and hydrated again when it begins anew', () => {
-  const feed = new PageFeed(() => ({ Stop: '停止' }));
+  const feed = new PageFeed(() => ({ Stop: '停止' }), NO_RECORDS);
   const [first, ...rest] = feed.next(seen([a, b]));
   expect(first).toMatchObject({
     kind: 'hydrate',
@@ -105,7 +106,7 @@ test('a page is hydrated first, then updated, and hydrated again when it begins 
 });
 
 test('gone is said once, only when the list is known; a topology that returns is hydrated', () => {
-  const feed = new PageFeed(() => ({}));
+  const feed = new PageFeed(() => ({}), NO_RECORDS);
   expect(feed.next(seen(undefined, ready, false))).toEqual([]);
   expect(feed.next(seen(undefined)).map((m) => m.kind)).toEqual(['gone']);
   expect(feed.next(seen(undefined))).toEqual([]);
@@ -113,7 +114,7 @@ test('gone is said once, only when the list is known; a topology that returns is
 });
 
 test('engine trouble comes with its cause, while it lasts, and its end is told once', () => {
-  const feed = new PageFeed(() => ({}));
+  const feed = new PageFeed(() => ({}), NO_RECORDS);
   expect(feed.next(seen([a], broken)).map((m) => m.kind)).toEqual(['hydrate', 'engine']);
   expect(feed.next(seen([a], broken))).toEqual([]);
   const [told] = feed.next(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine');

@@ -8,11 +8,11 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
 import { Store } from '../../../src/monitor/store';
 import { type PageCall, parseToPage } from '../../../src/protocol';
-import { NO_RECORDS } from '../../../src/ui/panel/page-feed';
 import { PageFailure } from '../../../src/ui/panel/panel';
 import { homesOn, Panels } from '../../../src/ui/panel/panels';
 import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../fake-vscode';
 import { on, put, sessionsWith } from '../monitor/unreachable-sessions';
+import { NO_RECORDS } from './no-records';
 
 beforeAll(() => {
   env.language = 'zh-cn';

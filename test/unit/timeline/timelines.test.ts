@@ -8,11 +8,12 @@ import { containerOf } from '../../../src/domain/topology';
 import { Store } from '../../../src/monitor/store';
 import { Debouncer, EngineClock, Timelines } from '../../../src/monitor/timelines';
 import { parseToPage } from '../../../src/protocol';
-import { NO_RECORDS, PageFeed } from '../../../src/ui/panel/page-feed';
+import { PageFeed } from '../../../src/ui/panel/page-feed';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
 import { sentinelDrill } from '../../page/snapshots/drill';
 import { cutOff } from '../../page/snapshots/states';
 import { master, observed, replica, topology } from '../domain/observed';
+import { NO_RECORDS } from '../panel/no-records';
 
 beforeEach(() => void vi.useFakeTimers({ now: 1_000_000_000 }));
 afterEach(() => void vi.useRealTimers());

@@ -34,14 +34,15 @@ export const passwordStep: Step<Draft> = async (ask, draft) => {
       isActive: (value) => value === (draft.spec.auth === 'password' ? 'generated' : draft.spec.auth),
     });
     if (kind === undefined) return undefined;
-    if (kind === 'none') return { spec: { ...spec, auth: 'none' }, password: undefined };
+    if (kind === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
     if (kind === 'users') {
       const chosen = await askAppRights(ask.title, rights);
-      if (chosen) return { spec: { ...spec, auth: 'users', appRights: chosen }, password: undefined };
+      if (chosen)
+        return { ...draft, spec: { ...spec, auth: 'users', appRights: chosen }, password: undefined };
       continue;
     }
     const password = kind === 'generated' ? generatePassword() : await ownPassword(ask.title);
-    if (password !== undefined) return { spec: { ...spec, auth: 'password' }, password };
+    if (password !== undefined) return { ...draft, spec: { ...spec, auth: 'password' }, password };
   }
 };
 

@@ -3,6 +3,7 @@ import type { AbsentMachine, MachineFacts } from '../../../src/domain/create/pla
 import { Cancelled, Failure } from '../../../src/domain/failure';
 import type { Spec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
+import { passwordStep } from '../../../src/ui/wizard/access';
 import { firstDraft } from '../../../src/ui/wizard/draft';
 import { askInTurn } from '../../../src/ui/wizard/prompt';
 import type { Correction } from '../../../src/ui/wizard/wizard';
@@ -316,3 +317,12 @@ test('the master name and the clients of a Sentinel topology are among the optio
   (await input(10)).choose('Create');
   expect((await done).spec).toMatchObject({ masterName: 'mymaster', clients: 'containers' });
 });
+
+test.each(['No password', 'Generate a password'])(
+  'the chosen machines are kept after “%s”',
+  async (label) => {
+    const done = askInTurn({ title: 'Options' }, [passwordStep], { ...firstDraft([]), machines: ['two'] });
+    (await input(1)).choose(label);
+    expect((await done)?.machines).toEqual(['two']);
+  },
+);

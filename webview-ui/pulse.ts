@@ -1,4 +1,5 @@
 import type { TimelineEntry } from '../src/domain/timeline/entry';
+import { membersOf } from '../src/domain/topology';
 import { heading } from './controls';
 import { type Child, el, svg, type VNode } from './elements';
 import { entryIcon } from './entry-icon';
@@ -6,7 +7,7 @@ import type { LagHistory } from './history';
 import { icon } from './icons';
 import { clock, duration, localize, number, t } from './l10n';
 import { memo, memoEach } from './memo';
-import { nodesOf, type Scene } from './scene';
+import type { Scene } from './scene';
 import { OWNERS } from './slots/tints';
 
 /**
@@ -151,7 +152,7 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
  */
 const layersOf = ({ structure, history, asOf }: Scene, span: Span): readonly Layer[] =>
   (span === OUTAGE_MS ? lastSeconds : lastMinutes)(
-    JSON.stringify(structure.shards.map((shard) => nodesOf(shard).map(({ id }) => id))),
+    JSON.stringify(structure.shards.map((shard) => membersOf(shard).map(({ id }) => id))),
     history,
     lastPointAt(asOf, span),
     span,

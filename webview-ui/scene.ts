@@ -7,7 +7,7 @@ import type { ProgramsReport } from '../src/domain/programs/program-impact';
 import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
-import { hasContainer, type Shard, type TopologyStructure, topologyStructure } from '../src/domain/topology';
+import { hasContainer, membersOf, type TopologyStructure, topologyStructure } from '../src/domain/topology';
 import { diagnosedHealth } from '../src/domain/topology-health';
 import type { CallResult, CommandCall, MigrationCall, MigrationStatus, QueryCall } from '../src/protocol';
 import type { ConsoleModel } from './console/model';
@@ -119,12 +119,8 @@ export function makeScene(
   };
 }
 
-/** A shard's nodes in display order. */
-export const nodesOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
-  master ? [master, ...replicas] : replicas;
-
 /** All nodes in display order: each master followed by its replicas, then the sentinels. */
 export const inOrder = ({ shards, sentinels }: TopologyStructure): readonly NodeSnapshot[] => [
-  ...shards.flatMap(nodesOf),
+  ...shards.flatMap(membersOf),
   ...sentinels,
 ];

@@ -4,7 +4,7 @@ import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '..
 import type { OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
-import { observedRole } from '../domain/topology';
+import { dataNodes, observedRole } from '../domain/topology';
 import { explained } from '../operations/node-handle';
 import { settleAll } from '../operations/wait';
 import { Recorder } from '../redis/recorder';
@@ -21,9 +21,6 @@ export interface Recording {
   /** Ends it without a result. */
   close(): void;
 }
-
-const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended !== 'sentinel');
 
 /**
  * Starts to record what programs send to a topology, including its replicas. It changes nothing, so it takes no lock.

@@ -1,4 +1,4 @@
-import { Cancelled, errorMessage, existing, Failure } from '../domain/failure';
+import { Cancelled, errorMessage, existing, Failure, withCause } from '../domain/failure';
 import { LossRefused } from '../domain/loss';
 import {
   type MigrationEnd,
@@ -118,7 +118,5 @@ function broken(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
   return { outcome: 'failed', what: text('The slot migration failed: {0}', why) };
 }
 
-function inOneLine({ what, why, next }: Failure): Text {
-  const cause = why ? text('{0}: {1}', what, why) : what;
-  return next ? text('{0}. {1}', cause, next) : cause;
-}
+const inOneLine = (failure: Failure): Text =>
+  failure.next ? text('{0}. {1}', withCause(failure), failure.next) : withCause(failure);

@@ -4,7 +4,7 @@ import { directivesIn } from '../domain/config/directives';
 import { specToRepeat } from '../domain/current-spec';
 import { type Wiring, wiringOf } from '../domain/explain/wiring';
 import { type SentinelSettings, sentinelSettings } from '../domain/export/blueprint';
-import { Failure, throwIfCancelled } from '../domain/failure';
+import { Failure, throwIfCancelled, withCause } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
@@ -128,6 +128,6 @@ async function readEvents(
     };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { node: name, unread: error.why ? text('{0}: {1}', error.what, error.why) : error.what };
+    return { node: name, unread: withCause(error) };
   }
 }

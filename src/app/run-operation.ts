@@ -1,4 +1,4 @@
-import { Cancelled, errorMessage, Failure } from '../domain/failure';
+import { Cancelled, errorMessage, Failure, withCause } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
@@ -72,8 +72,5 @@ export function failedEntry(doing: Text, error: unknown): Ending {
   if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', doing) };
   if (!(error instanceof Failure))
     return { severity: 'error', what: text('{0}: {1}', doing, errorMessage(error)) };
-  return {
-    severity: 'error',
-    what: error.why === undefined ? error.what : text('{0}: {1}', error.what, error.why),
-  };
+  return { severity: 'error', what: withCause(error) };
 }

@@ -91,3 +91,6 @@ export function existing<T>(found: T | undefined): T {
   if (found === undefined) throw new Failure(text('This topology no longer exists.'));
   return found;
 }
+
+/** What failed and why, to be quoted in another text. */
+export const withCause = ({ what, why }: Failure): Text => (why ? text('{0}: {1}', what, why) : what);

@@ -378,20 +378,20 @@ export interface SentinelView {
   readonly failoverState: string | undefined;
 }
 
-export interface SentinelReplica {
+/** A replica or another sentinel, as a sentinel lists it. */
+export interface SentinelEntry {
   readonly ip: string;
   readonly port: number;
   readonly runId: string;
   readonly flags: readonly string[];
+}
+
+export interface SentinelReplica extends SentinelEntry {
   readonly linkOk: boolean;
   readonly offset: number;
 }
 
-export interface SentinelPeer {
-  readonly ip: string;
-  readonly port: number;
-  readonly runId: string;
-  readonly flags: readonly string[];
+export interface SentinelPeer extends SentinelEntry {
   /** ms since its last hello message. Every sentinel publishes one every two seconds. */
   readonly lastHelloMs: number;
 }

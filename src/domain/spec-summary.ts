@@ -2,6 +2,7 @@ import { isLoopback } from './addresses';
 import { type AbsentMachine, placeNodes } from './create/placement';
 import { nodeSpecs } from './create/plan-topology';
 import { formatDuration } from './format';
+import { majorityOf } from './scaling/sizes';
 import type { IntendedRole } from './snapshot';
 import {
   type AppRights,
@@ -150,11 +151,6 @@ export const usualSizes: Readonly<Record<Spec['shape'], readonly TopologySize[]>
     cluster(1, 0),
   ],
 };
-
-/** The recommended quorum for a number of sentinels: the smallest majority. */
-export function majorityOf(sentinels: number): number {
-  return Math.floor(sentinels / 2) + 1;
-}
 
 export function sizeOf(spec: Spec): TopologySize {
   switch (spec.shape) {

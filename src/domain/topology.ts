@@ -40,6 +40,17 @@ export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentin
 /** How many keys a node reported in the last round; 0 if it did not answer. */
 export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
 
+/** Bytes of the replication stream that a node has applied; 0 if it did not answer. */
+export const offsetOf = ({ answer }: NodeSnapshot): number =>
+  answer.kind === 'data' ? answer.replication.offset : 0;
+
+export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended }) => intended !== 'sentinel');
+
+/** A shard's nodes, master first. */
+export const membersOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
+  master ? [master, ...replicas] : replicas;
+
 /** The line of CLUSTER NODES in which a node describes itself. */
 export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
   return answer.kind === 'data' && answer.cluster ? ownLine(answer.cluster) : undefined;

@@ -22,11 +22,11 @@ import type {
 } from '../domain/evidence';
 import { settingsIn } from '../domain/evidence';
 import { errorMessage } from '../domain/failure';
-import { includesSlot } from '../domain/findings/cluster-views';
 import type { Log } from '../domain/log';
 import { parseLog } from '../domain/logs/parse-log';
 import { readSentinelFile } from '../domain/parse/sentinel';
 import { keySlot } from '../domain/slots/key-slot';
+import { includesSlot } from '../domain/slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { containerOf, hostOf, observedRole, ownSlots, selfPeer, serversBeside } from '../domain/topology';
 import { NodeConnection } from '../redis/connection';

@@ -14,6 +14,7 @@ import { findSession, findTopology } from '../monitor/lookup';
 import type { CommandContext } from './command-context';
 import { failureSentence, localize } from './localize';
 import { offerMcpServer } from './mcp-server';
+import { escapeMarkdown } from './tree/topology-rows';
 
 /**
  * The context for the engine that a tool's input refers to: the one it names, or the one that has the named topology.
@@ -99,15 +100,9 @@ export function whenInvoked(
 /** The confirmation: what the plan means, followed by what it does. */
 function messageOf({ remarks, lines }: Question): MarkdownString {
   const message = new MarkdownString();
-  for (const remark of remarks) message.appendMarkdown(`${plain(localize(remark))}\n\n`);
+  for (const remark of remarks) message.appendMarkdown(`${escapeMarkdown(localize(remark))}\n\n`);
   return message.appendCodeblock(lines.map(localize).join('\n'));
 }
-
-/**
- * Escapes text as Markdown, because names come from servers. `MarkdownString.appendText` would make every space
- * non-breaking, so that sentences would never wrap.
- */
-const plain = (words: string): string => words.replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');
 
 /** Rethrows errors with the message that a user would see, for the assistant to read. */
 async function inWords<T>(act: () => Promise<T>): Promise<T> {

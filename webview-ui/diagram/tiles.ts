@@ -1,12 +1,12 @@
 import { describeNode } from '../../src/domain/describe';
 import type { Level, NodeSnapshot } from '../../src/domain/snapshot';
-import { leaderOf, type Shard } from '../../src/domain/topology';
+import { leaderOf, membersOf, type Shard } from '../../src/domain/topology';
 import { el, screenReaderOnly, type VNode } from '../elements';
 import { icon } from '../icons';
 import { localize, number, t } from '../l10n';
 import { levelWord } from '../marks';
 import { memoEach } from '../memo';
-import { nodesOf, type PageActions, type Scene } from '../scene';
+import type { PageActions, Scene } from '../scene';
 
 /** Many shards: one tile for each, colored by load. Details are in the rail and in the table. */
 export function tiles(scene: Scene): VNode {
@@ -24,7 +24,7 @@ const operations = (node: NodeSnapshot | undefined): number =>
   node?.answer.kind === 'data' ? node.answer.server.opsPerSecond : 0;
 
 function shardTile(shard: Shard, load: number, scene: Scene): VNode {
-  const nodes = nodesOf(shard);
+  const nodes = membersOf(shard);
   const [node] = nodes;
   if (!node) return el('li', { key: shard.key });
   const levels = nodes.map((n) => scene.healthOf(n).level);

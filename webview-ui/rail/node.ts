@@ -5,7 +5,7 @@ import {
   shownRole,
 } from '../../src/domain/capabilities';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
-import { addressOf, observedRole } from '../../src/domain/topology';
+import { addressOf, membersOf, observedRole } from '../../src/domain/topology';
 import type { NodeAction } from '../../src/protocol';
 import { actionLabel } from '../action-labels';
 import { heading, iconButton, openMenu, textButton } from '../controls';
@@ -17,7 +17,7 @@ import type { IconName } from '../icons';
 import { t } from '../l10n';
 import { statusIcon } from '../marks';
 import { roleWord } from '../node-table';
-import { nodesOf, type Scene } from '../scene';
+import type { Scene } from '../scene';
 import { ACTIVITY } from '../view-state';
 import { activityOf } from './activity';
 import { lagChart } from './lag-chart';
@@ -125,9 +125,9 @@ function actions(node: NodeSnapshot, { act, runningAction, snapshot }: Scene): V
 /** The nodes of this node's shard, if the diagram only shows shards as tiles. */
 function family(node: NodeSnapshot, scene: Scene): Child {
   const { shards } = scene.structure;
-  const shard = shards.find((one) => nodesOf(one).includes(node));
+  const shard = shards.find((one) => membersOf(one).includes(node));
   if (!shard || document.querySelector('.wall') === null) return undefined;
-  return el('div', { key: 'family', class: 'shard o0' }, shardRows(nodesOf(shard), scene));
+  return el('div', { key: 'family', class: 'shard o0' }, shardRows(membersOf(shard), scene));
 }
 
 /** A replica's lag over the last five minutes. */

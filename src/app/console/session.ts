@@ -7,7 +7,7 @@ import { explainError } from '../../domain/console/explain-error';
 import { type MaskedLine, maskLine, maskReply } from '../../domain/console/hide-passwords';
 import { lossBy, mayWrite, needsLock, whyTerminal } from '../../domain/console/precautions';
 import { printReply, readableText } from '../../domain/console/print-reply';
-import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
+import { Cancelled, errorMessage, Failure, throwIfCancelled, withCause } from '../../domain/failure';
 import { MASK } from '../../domain/mask';
 import type { OperationContext } from '../../domain/operation-context';
 import { keySlotOfBytes } from '../../domain/slots/key-slot';
@@ -311,5 +311,5 @@ function withoutReply({ words, node, isSent, redirections }: Attempt, error: unk
 
 function causeOf(error: unknown): Text | string {
   if (!(error instanceof Failure)) return errorMessage(error);
-  return error.why ? text('{0}: {1}', error.what, error.why) : error.what;
+  return withCause(error);
 }

@@ -4,7 +4,7 @@ import { readFile } from '../../docker/files';
 import { withoutRelay } from '../../domain/create/loopback-relay';
 import { DATA_DIR } from '../../domain/create/plan-topology';
 import { describeNode } from '../../domain/describe';
-import { errorMessage, Failure } from '../../domain/failure';
+import { errorMessage, Failure, withCause } from '../../domain/failure';
 import { shortId } from '../../domain/format';
 import { maskCommand } from '../../domain/mask';
 import { clusterView } from '../../domain/parse/cluster-nodes';
@@ -169,7 +169,7 @@ async function found<T>(asking: Promise<T>): Promise<ReadResult<T>> {
 
 function causeOf(error: unknown): Text {
   if (!(error instanceof Failure)) return text('It is not responding: {0}', errorMessage(error));
-  return error.why === undefined ? error.what : text('{0}: {1}', error.what, error.why);
+  return withCause(error);
 }
 
 /** @throws NoRoute, NoReply, ServerError */

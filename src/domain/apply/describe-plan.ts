@@ -1,12 +1,10 @@
+import { namesOf } from '../findings/rule';
 import { formatCount } from '../format';
 import { describeRestart, loneMasters, needsImage } from '../restart/restart-plan';
 import { type Text, text } from '../text';
 import { specProblems } from '../validate-spec';
 import { type ApplyPlan, type ApplyStep, allSteps, type SizeStep } from './apply-plan';
 import type { Values } from './settings';
-
-const namesOf = (nodes: readonly { readonly name: string }[]): string =>
-  nodes.map(({ name }) => name).join(', ');
 
 /** Servers report sizes in bytes. */
 function readable(value: string): string {

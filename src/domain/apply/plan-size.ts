@@ -2,12 +2,9 @@ import { type MasterSlots, type MovePlan, slotsByMaster } from '../migration/mov
 import { DEFAULT_THRESHOLD, planRebalance } from '../migration/plan-migration';
 import { countSlots } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { observedRole, ownSlots, type Shard, topologyStructure } from '../topology';
+import { membersOf, observedRole, ownSlots, type Shard, topologyStructure } from '../topology';
 import type { SizeStep } from './apply-plan';
 import type { Goal } from './wanted-spec';
-
-const membersOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
-  master ? [master, ...replicas] : replicas;
 
 const wasLeaving = ({ unfinishedChange }: TopologySnapshot, { container }: NodeSnapshot): boolean =>
   unfinishedChange?.leaving.includes(container?.volumeName ?? '') ?? false;

@@ -1,32 +1,13 @@
 import { singleQuoted } from '../quoting';
-import {
-  type Address,
-  allMapped,
-  CA_VARIABLE,
-  type ConnectionInfo,
-  indented,
-  joined,
-  PASSWORD_VARIABLE,
-} from './connection-info';
+import { CA_VARIABLE, type ConnectionInfo, indented, joined } from './connection-info';
+import { accessOptions, addressMap, FROM_ENV, list } from './javascript';
 
-const FROM_ENV = `process.env.${PASSWORD_VARIABLE}`;
-
-const address = ({ host, port }: Address) => `{ host: ${singleQuoted(host)}, port: ${port} }`;
-
-const list = (addresses: readonly Address[]) => addresses.map((a) => `${address(a)},`);
-
-/** Includes the sentinels: ioredis asks one for the others and falls back to those (`updateSentinels`). */
-function natMap(info: ConnectionInfo): string[] {
-  const map = allMapped(info);
-  if (map.length === 0) return [];
-  return [
-    'natMap: {',
-    ...map.map(
-      ({ inside, outside }) => `  ${singleQuoted(`${inside.host}:${inside.port}`)}: ${address(outside)},`,
-    ),
-    '},',
-  ];
-}
+const use = ({ readOnly }: ConnectionInfo) => [
+  '',
+  !readOnly && "await redis.set('greeting', 'hello');",
+  "console.log(await redis.get('greeting'));",
+  'await redis.quit();',
+];
 
 /** Code for ioredis 5. For Cluster, sentinels and natMap see the README at https://github.com/redis/ioredis. */
 export function ioredisCode(info: ConnectionInfo): string {
@@ -40,13 +21,10 @@ export function ioredisCode(info: ConnectionInfo): string {
         '  ],',
         '  {',
         ...indented(4, [options(info) !== '' && `redisOptions: { ${options(info)} },`]),
-        ...indented(4, natMap(info)),
+        ...indented(4, addressMap('natMap', info)),
         '  },',
         ');',
-        '',
-        !info.readOnly && "await redis.set('greeting', 'hello');",
-        "console.log(await redis.get('greeting'));",
-        'await redis.quit();',
+        ...use(info),
       );
     case 'sentinel':
       return joined(
@@ -57,12 +35,9 @@ export function ioredisCode(info: ConnectionInfo): string {
         ...indented(4, list(info.sentinels)),
         '  ],',
         ...indented(2, [options(info) !== '' && `${options(info)},`, ...sentinelOptions(info)]),
-        ...indented(2, natMap(info)),
+        ...indented(2, addressMap('natMap', info)),
         '});',
-        '',
-        !info.readOnly && "await redis.set('greeting', 'hello');",
-        "console.log(await redis.get('greeting'));",
-        'await redis.quit();',
+        ...use(info),
       );
     case 'replication': {
       const [master = { host: '127.0.0.1', port: 6379 }, replica] = info.nodes;
@@ -90,15 +65,7 @@ function imports(what: string, { tls }: ConnectionInfo): string[] {
   return ["import { readFileSync } from 'node:fs';", ioredis, '', trusted];
 }
 
-/** Login and TLS options of a client; empty if it needs neither. */
-function options({ user, password, tls }: ConnectionInfo): string {
-  const parts = [
-    user && `username: ${singleQuoted(user)}`,
-    password && `password: ${FROM_ENV}`,
-    tls && 'tls',
-  ];
-  return parts.filter((part) => part).join(', ');
-}
+const options = (info: ConnectionInfo) => accessOptions(info, 'tls');
 
 const sentinelOptions = ({ user, tls }: ConnectionInfo) => [
   ...(user ? [`sentinelUsername: ${singleQuoted(user)},`, `sentinelPassword: ${FROM_ENV},`] : []),

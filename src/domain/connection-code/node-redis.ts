@@ -1,24 +1,15 @@
 import { singleQuoted } from '../quoting';
 import {
   type Address,
-  allMapped,
   CA_VARIABLE,
   type ConnectionInfo,
   hostPort,
   indented,
   joined,
-  PASSWORD_VARIABLE,
 } from './connection-info';
+import { accessOptions, addressMap, list } from './javascript';
 
-/** Login and TLS options of a client; empty if it needs neither. */
-function options({ user, password, tls }: ConnectionInfo): string {
-  const parts = [
-    user && `username: ${singleQuoted(user)}`,
-    password && `password: process.env.${PASSWORD_VARIABLE}`,
-    tls && 'socket',
-  ];
-  return parts.filter((part) => part).join(', ');
-}
+const options = (info: ConnectionInfo) => accessOptions(info, 'socket');
 
 function imports(what: string, { tls }: ConnectionInfo): string[] {
   const redis = `import { ${what} } from 'redis';`;
@@ -37,21 +28,8 @@ const use = ({ readOnly }: ConnectionInfo) => [
   'await client.connect();',
   !readOnly && "await client.set('greeting', 'hello');",
   "console.log(await client.get('greeting'));",
+  'await client.close();',
 ];
-
-/** Includes the sentinels: node-redis asks each for the others and falls back to those (sentinel/index.ts). */
-function addressMap(info: ConnectionInfo): string[] {
-  const map = allMapped(info);
-  if (map.length === 0) return [];
-  return [
-    'nodeAddressMap: {',
-    ...map.map(
-      ({ inside, outside }) =>
-        `  ${singleQuoted(`${inside.host}:${inside.port}`)}: { host: ${singleQuoted(outside.host)}, port: ${outside.port} },`,
-    ),
-    '},',
-  ];
-}
 
 /** Sentinels require a password only in topologies with users. */
 const atSentinel = (info: ConnectionInfo) => options({ ...info, password: info.user !== undefined });
@@ -76,10 +54,9 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         ),
         '  ],',
         ...indented(2, [options(info) !== '' && `defaults: { ${options(info)} },`]),
-        ...indented(2, addressMap(info)),
+        ...indented(2, addressMap('nodeAddressMap', info)),
         '});',
         ...use(info),
-        'await client.close();',
       );
     case 'sentinel':
       return joined(
@@ -87,19 +64,15 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         'const client = createSentinel({',
         `  name: ${singleQuoted(info.masterName)},`,
         '  sentinelRootNodes: [',
-        ...indented(
-          4,
-          info.sentinels.map((a) => `{ host: ${singleQuoted(a.host)}, port: ${a.port} },`),
-        ),
+        ...indented(4, list(info.sentinels)),
         '  ],',
         ...indented(2, [
           options(info) !== '' && `nodeClientOptions: { ${options(info)} },`,
           atSentinel(info) !== '' && `sentinelClientOptions: { ${atSentinel(info)} },`,
         ]),
-        ...indented(2, addressMap(info)),
+        ...indented(2, addressMap('nodeAddressMap', info)),
         '});',
         ...use(info),
-        'await client.close();',
       );
     case 'replication': {
       const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
@@ -107,7 +80,6 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         ...imports('createClient', info),
         `const client = createClient({ url: ${singleQuoted(url(info, master))}${options(info) === '' ? '' : `, ${options(info)}`} });`,
         ...use(info),
-        'await client.close();',
       );
     }
   }

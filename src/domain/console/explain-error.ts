@@ -1,10 +1,18 @@
 import { closestWord } from '../closest-word';
-import { dataNodes, sentinelNodes, viewsOf } from '../exercise/progress';
+import { sentinelNodes, viewsOf } from '../exercise/progress';
 import { keySlot } from '../slots/key-slot';
 import { slotOwners } from '../slots/slot-owners';
 import { SLOT_COUNT } from '../slots/slot-ranges';
 import { text } from '../text';
-import { masterOf, observedRole, ownSlots, rightfulMaster, rootMaster, selfPeer } from '../topology';
+import {
+  dataNodes,
+  masterOf,
+  observedRole,
+  ownSlots,
+  rightfulMaster,
+  rootMaster,
+  selfPeer,
+} from '../topology';
 import { addressWords, meantNode, nodeWithId, redirectionIn } from './addresses';
 import { isCommand, joinWords, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';

@@ -6,6 +6,7 @@ import { slotOwners } from '../slots/slot-owners';
 import { type SlotRange, slotsInBoth } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import {
+  dataNodes,
   isAt,
   keysOf,
   masterOf,
@@ -17,7 +18,6 @@ import {
 } from '../topology';
 import {
   awaitedNodes,
-  dataNodes,
   knows,
   MASTER_NAME,
   SHORT_DOWN_AFTER_MS,

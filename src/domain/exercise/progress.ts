@@ -2,7 +2,16 @@ import { SLOT_COUNT } from '../slots/slot-ranges';
 import type { ExerciseProgress, NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
 import { type Text, text } from '../text';
-import { isAt, keysOf, masterOf, observedRole, ownSlots, rightfulMaster, selfPeer } from '../topology';
+import {
+  dataNodes,
+  isAt,
+  keysOf,
+  masterOf,
+  observedRole,
+  ownSlots,
+  rightfulMaster,
+  selfPeer,
+} from '../topology';
 
 /** The name under which the learner's sentinels monitor the master. */
 export const MASTER_NAME = 'mymaster';
@@ -12,9 +21,6 @@ export const SHORT_DOWN_AFTER_MS = 10_000;
 
 /** The nodes that are not yet in the state which a step asks for. */
 type Goal = (snapshot: TopologySnapshot) => readonly NodeSnapshot[];
-
-export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended !== 'sentinel');
 
 export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended === 'sentinel');

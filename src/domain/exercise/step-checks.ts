@@ -1,7 +1,7 @@
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { observedRole } from '../topology';
-import { dataNodes, linkedMaster, MASTER_NAME, type StepId, sentinelNodes } from './progress';
+import { dataNodes, observedRole } from '../topology';
+import { linkedMaster, MASTER_NAME, type StepId, sentinelNodes } from './progress';
 
 /** How a report shows that a step was done. */
 interface StepCheck {

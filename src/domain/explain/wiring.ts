@@ -7,7 +7,7 @@ import { atLeast, type ServerVersion } from '../server-version';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { ownSlots, rightfulMaster, topologyStructure } from '../topology';
+import { dataNodes, ownSlots, rightfulMaster, topologyStructure } from '../topology';
 
 /** One step in connecting servers by hand. */
 export interface WiringStep {
@@ -50,9 +50,6 @@ export function wiringOf(
     ),
   };
 }
-
-const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended !== 'sentinel');
 
 /** Undefined if what the nodes report does not add up to a working topology. */
 function currentShards(topology: TopologySnapshot): WiredShard[] | undefined {

@@ -12,6 +12,7 @@ import {
   masterOf,
   nodeAt,
   observedRole,
+  offsetOf,
   type Shard,
   topologyStructure,
   votingMasters,
@@ -68,11 +69,6 @@ export const successorIn = (
 /** `replica-priority 0` means that this replica becomes master only if a user chooses it. */
 const isNeverElected = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.priority === 0;
-
-/** Bytes of the replication stream that a replica has applied; 0 if it does not answer. */
-function offsetOf(node: NodeSnapshot): number {
-  return node.answer.kind === 'data' ? node.answer.replication.offset : 0;
-}
 
 function unfitness(node: NodeSnapshot, shard: Shard, snapshot: TopologySnapshot): Text | undefined {
   if (node.answer.kind === 'unreachable' && node.answer.reason === 'loading')

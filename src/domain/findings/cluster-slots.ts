@@ -1,6 +1,6 @@
 import { turnsUsAway } from '../refusals';
 import { advise, type Remedy, repairWith } from '../repair/repair';
-import { countSlots, formatSlots, rangesWhere } from '../slots/slot-ranges';
+import { countSlots, formatSlots, includesSlot, rangesWhere } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../topology';
@@ -8,7 +8,6 @@ import { majorityIsLost } from './cluster-membership';
 import {
   type ClusterMember,
   claimedAt,
-  includesSlot,
   isMaster,
   type ListedMaster,
   lineOf,
@@ -20,7 +19,7 @@ import {
   slotsWhere,
   unownedSlots,
 } from './cluster-views';
-import { evidenceLine, idsOf, type Match, namesOf, observation, type Rule, wakeNodes } from './rule';
+import { evidenceLine, groupBy, idsOf, type Match, namesOf, observation, type Rule, wakeNodes } from './rule';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
 export const ownerAway: Rule = {
@@ -183,13 +182,9 @@ export const viewsDiffer: Rule = {
   afterMs: 5000,
   find: (snapshot) => {
     const members = membersIn(snapshot);
-    const groups = new Map<string, ClusterMember[]>();
-    for (const m of members) {
-      const signature = signatureOf(m.view);
-      groups.set(signature, [...(groups.get(signature) ?? []), m]);
-    }
-    if (groups.size < 2) return [];
-    const [most = [], ...rest] = [...groups.values()].sort((a, b) => b.length - a.length);
+    const groups = groupBy(members, ({ view }) => signatureOf(view));
+    if (groups.length < 2) return [];
+    const [most = [], ...rest] = groups.sort((a, b) => b.length - a.length);
     const claims = slotClaims(snapshot);
     const ownersBy = members.map((m) => ownersIn(m));
     // Slots with two claimants or none have findings of their own.

@@ -1,10 +1,10 @@
 import { oncePer } from '../cache';
 import { hearsayOf } from '../hearsay';
 import { configSignature } from '../parse/cluster-nodes';
-import { SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
+import { includesSlot, SLOT_COUNT, type SlotRange } from '../slots/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { peersById } from '../topology';
-import { oncePerSnapshot } from './rule';
+import { groupBy, oncePerSnapshot } from './rule';
 
 /** A responding cluster node and its view. */
 export interface ClusterMember {
@@ -23,11 +23,9 @@ const clusterNodes = oncePerSnapshot(({ nodes }: TopologySnapshot): readonly Clu
 );
 
 /** Nodes with the same cluster id, which other nodes mistake for one. */
-export const twins = oncePerSnapshot((snapshot: TopologySnapshot): readonly (readonly ClusterMember[])[] => {
-  const byId = new Map<string, ClusterMember[]>();
-  for (const m of clusterNodes(snapshot)) byId.set(m.view.myId, [...(byId.get(m.view.myId) ?? []), m]);
-  return [...byId.values()].filter((same) => same.length > 1);
-});
+export const twins = oncePerSnapshot((snapshot: TopologySnapshot): readonly (readonly ClusterMember[])[] =>
+  groupBy(clusterNodes(snapshot), ({ view }) => view.myId).filter((same) => same.length > 1),
+);
 
 interface Parties {
   readonly members: readonly ClusterMember[];
@@ -225,9 +223,6 @@ export function unownedSlots(snapshot: TopologySnapshot): SlotRange[] {
     ({ claimants, listed }) => claimants.length === 0 && [...listed].every((id) => answering.has(id)),
   );
 }
-
-export const includesSlot = (ranges: readonly SlotRange[], slot: number): boolean =>
-  ranges.some(([first, last]) => first <= slot && slot <= last);
 
 /** Slots that are unowned or open. How they are repaired depends on which nodes hold keys in them. */
 export function doubtfulSlots(snapshot: TopologySnapshot): readonly number[] {

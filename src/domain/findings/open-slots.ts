@@ -8,6 +8,7 @@ import {
   type EvidenceLine,
   evidenceLine,
   type FindingSeverity,
+  groupBy,
   type Match,
   observation,
   type Rule,
@@ -27,12 +28,11 @@ export const openSlotsRule: Rule = {
   find: (snapshot) => {
     const members = membersIn(snapshot);
     const claims = slotClaims(snapshot);
-    const alike = new Map<string, OpenedSlot[]>();
-    for (const open of opened(members, (s) => claimedAt(claims, s)?.claimants ?? [])) {
-      const key = [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' ');
-      alike.set(key, [...(alike.get(key) ?? []), open]);
-    }
-    return [...alike.values()].map((open) => finding(open, snapshot));
+    const all = opened(members, (s) => claimedAt(claims, s)?.claimants ?? []);
+    const alike = groupBy(all, (open) =>
+      [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' '),
+    );
+    return alike.map((open) => finding(open, snapshot));
   },
 };
 

@@ -10,7 +10,7 @@ import type {
   TopologySnapshot,
 } from '../snapshot';
 import { type Text, text } from '../text';
-import { type Shard, topologyStructure } from '../topology';
+import { membersOf, type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
 import type { RuleId } from './rule-id';
 
@@ -156,10 +156,7 @@ export const oncePerSnapshot: <T>(workOut: (s: TopologySnapshot) => T) => (s: To
 
 /** The shards, each with all of its nodes, master first. */
 export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: readonly NodeSnapshot[] })[] =>
-  topologyStructure(snapshot).shards.map((shard) => ({
-    ...shard,
-    nodes: shard.master ? [shard.master, ...shard.replicas] : shard.replicas,
-  })),
+  topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: membersOf(shard) })),
 );
 
 /** Groups the items that have the same key, in order of appearance. */

@@ -2,7 +2,7 @@ import { isDown } from '../hearsay';
 import { UNRESOLVED_NAME } from '../logs/known-messages';
 import { unresolvedNames } from '../logs/log-causes';
 import { advise, repairWith } from '../repair/repair';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, SentinelEntry, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { isAt, masterOf, nodeAt, observedRole } from '../topology';
 import { areApart } from './containers';
@@ -90,18 +90,11 @@ export const unresolvedName: Rule = {
   },
 };
 
-interface Listed {
-  readonly ip: string;
-  readonly port: number;
-  readonly runId: string;
-  readonly flags: readonly string[];
-}
-
 /** A sentinel's link to a node, unless it lists that node as reached. */
-function linkIfDown(link: Link, listed: readonly Listed[]): DownLink[] {
+function linkIfDown(link: Link, listed: readonly SentinelEntry[]): DownLink[] {
   const { from, to } = link;
   const id = to.answer.kind === 'sentinel' ? to.answer.myId : runIdOf(to);
-  const isTarget = ({ ip, port, runId }: Listed): boolean => (id ? runId === id : isAt(to, ip, port));
+  const isTarget = ({ ip, port, runId }: SentinelEntry): boolean => (id ? runId === id : isAt(to, ip, port));
   if (listed.some((one) => isTarget(one) && !isDown(one.flags))) return [];
   const announced = announcementOf(link).host?.value;
   const entry =

@@ -3,7 +3,7 @@ import type { MonitoredEvidence } from '../evidence';
 import { MASTER_NAME } from '../exercise/progress';
 import { isDown } from '../hearsay';
 import { advise, repairWith } from '../repair/repair';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, SentinelEntry, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { hostOf, isAt, nodeAt, observedRole } from '../topology';
 import {
@@ -218,15 +218,8 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
       explains: [MISSING_SENTINELS],
     }));
 
-interface Peer {
-  readonly ip: string;
-  readonly port: number;
-  readonly runId: string;
-  readonly flags: readonly string[];
-}
-
 /** Whether the peer that a sentinel considers down may still have a container. Then it is not stale, only down. */
-function exists({ ip, port, runId }: Peer, { nodes, unseenMachines }: TopologySnapshot): boolean {
+function exists({ ip, port, runId }: SentinelEntry, { nodes, unseenMachines }: TopologySnapshot): boolean {
   if (unseenMachines) return true;
   return nodes.some((n) => {
     if (!n.container) return false;
@@ -239,10 +232,10 @@ function exists({ ip, port, runId }: Peer, { nodes, unseenMachines }: TopologySn
 
 function stale(
   snapshot: TopologySnapshot,
-  peersIn: (view: SentinelView) => readonly Peer[],
+  peersIn: (view: SentinelView) => readonly SentinelEntry[],
   words: { what: (address: string) => Text; why: Text },
 ): Match[] {
-  const found = new Map<string, { peer: Peer; by: MonitoringSentinel[] }>();
+  const found = new Map<string, { peer: SentinelEntry; by: MonitoringSentinel[] }>();
   for (const sentinel of opinionsIn(snapshot)) {
     for (const peer of peersIn(sentinel.view)) {
       if (!isDown(peer.flags) || exists(peer, snapshot)) continue;

@@ -91,3 +91,6 @@ export function rangesOf(slots: Iterable<number>): SlotRange[] {
   }
   return ranges;
 }
+
+export const includesSlot = (ranges: readonly SlotRange[], slot: number): boolean =>
+  ranges.some(([first, last]) => first <= slot && slot <= last);

@@ -149,6 +149,16 @@ function beforePromotion(step: ReportedEvent, { promoted }: Failover): ReportedE
   return seenLate ? { ...step, note: { ...event, at: promoted.at - 1 } } : step;
 }
 
+const stepsSince = (at: number, steps: readonly EventGroup[number][]): TimelineEntry['steps'] =>
+  steps.map((step) => ({
+    id: step.id,
+    offsetMs: Math.round(step.note.at - at),
+    kind: step.note.kind,
+    severity: step.note.severity,
+    what: eventText(step),
+    nodes: step.note.nodes,
+  }));
+
 /** The failover as one entry with its steps, whose times are relative to the first one. */
 export function failoverEntry(f: Failover): TimelineEntry {
   const sorted = f.steps.map((s) => beforePromotion(s, f)).sort((a, b) => a.note.at - b.note.at);
@@ -161,14 +171,7 @@ export function failoverEntry(f: Failover): TimelineEntry {
     ...headline(f, at),
     ...(f.old && f.promoted && hasCause(f) && { takeover: { from: f.old, to: f.promoted.node } }),
     nodes: [...new Set(nodes.filter((n) => n !== undefined))],
-    steps: sorted.map((s) => ({
-      id: s.id,
-      offsetMs: Math.round(s.note.at - at),
-      kind: s.note.kind,
-      severity: s.note.severity,
-      what: eventText(s),
-      nodes: s.note.nodes,
-    })),
+    steps: stepsSince(at, sorted),
   };
 }
 
@@ -283,17 +286,7 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const kind = (event ?? only)?.note.kind ?? 'engine';
   const entry = { id, at, kind, ...head, ...reports, ...(topic && { topic }) };
   if (!unfolds) return entry;
-  return {
-    ...entry,
-    steps: steps.map((step) => ({
-      id: step.id,
-      offsetMs: Math.round(step.note.at - at),
-      kind: step.note.kind,
-      severity: step.note.severity,
-      what: eventText(step),
-      nodes: step.note.nodes,
-    })),
-  };
+  return { ...entry, steps: stepsSince(at, steps) };
 }
 
 function topicOf({ topic, gathers = [] }: TimelineEvent): Topic | undefined {

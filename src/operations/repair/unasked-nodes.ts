@@ -1,9 +1,8 @@
 import { demandUnlocked } from '../../domain/failover/unaccounted';
-import { Failure } from '../../domain/failure';
+import { Failure, withCause } from '../../domain/failure';
 import type { Repair, RepairKind } from '../../domain/repair/repair';
 import { type NoRepair, noRepair } from '../../domain/repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { text } from '../../domain/text';
 import { isAt, observedRole } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { demandAllSentinels } from '../failover/find-sentinels';
@@ -47,6 +46,6 @@ export async function refusalForUnasked(
     return undefined;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return noRepair(error.why ? text('{0}: {1}', error.what, error.why) : error.what, error.next);
+    return noRepair(withCause(error), error.next);
   }
 }

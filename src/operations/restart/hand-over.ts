@@ -9,7 +9,7 @@ import { LockLost, type OperationContext } from '../../domain/operation-context'
 import { isDataNode } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { containerOf, isAt, masterOf, observedRole } from '../../domain/topology';
+import { containerOf, isAt, masterOf, observedRole, offsetOf } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { provePingsAnswered } from '../failover/answered-pings';
@@ -154,6 +154,3 @@ export async function finishHandOver(
 }
 
 const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
-
-const offsetOf = ({ answer }: NodeSnapshot): number =>
-  answer.kind === 'data' ? answer.replication.offset : 0;

@@ -1,6 +1,7 @@
 import { Failure } from '../../domain/failure';
 import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { keySlot } from '../../domain/slots/key-slot';
+import { includesSlot } from '../../domain/slots/slot-ranges';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots, rightfulMaster, selfPeer, votingMasters } from '../../domain/topology';
@@ -35,9 +36,6 @@ export function nodeError(error: unknown): Error {
     if (error instanceof kind) return error;
   throw error;
 }
-
-const covers = (slots: ReturnType<typeof ownSlots>, slot: number): boolean =>
-  slots.some(([first, last]) => first <= slot && slot <= last);
 
 /**
  * Sends commands to the masters of their keys, according to the monitor's latest snapshot and over its routes. The
@@ -75,7 +73,7 @@ export class KeyRouter {
   /** Follows redirections, but repeats nothing that has failed. */
   async send(commands: readonly KeyCommand[]): Promise<Outcome[]> {
     const { masters, topology } = this;
-    const ownerOf = (slot: number) => masters.find((master) => covers(ownSlots(master), slot));
+    const ownerOf = (slot: number) => masters.find((master) => includesSlot(ownSlots(master), slot));
     const unserved = new NoReply('no master is serving the key');
     const requests = commands.map(
       (command): Request => ({
@@ -141,7 +139,7 @@ export class KeyRouter {
   #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers' | 'open'>): void {
     const slot = keySlot(request.command[1]);
     const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
-    const id = migration?.peerId ?? peers.find(({ slots }) => covers(slots, slot))?.id;
+    const id = migration?.peerId ?? peers.find(({ slots }) => includesSlot(slots, slot))?.id;
     request.node = this.topology?.nodes.find((node) => id !== undefined && selfPeer(node)?.id === id);
     request.isAsking = migration !== undefined;
   }

@@ -1,11 +1,12 @@
 import { deepEqual } from '../../domain/deep-equal';
+import { withCause } from '../../domain/failure';
 import type { Finding } from '../../domain/findings/rule';
 import type { OutagePeriod } from '../../domain/history/outage-log';
 import type { HistoryData } from '../../domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress } from '../../domain/migration/migration-progress';
 import type { ConnectedProgram } from '../../domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { render, type Text, text } from '../../domain/text';
+import { render, type Text } from '../../domain/text';
 import { MOST_ENTRIES } from '../../domain/timeline/timeline';
 import { usesTls } from '../../domain/topology';
 import type { Diagnostics } from '../../monitor/diagnostics';
@@ -94,7 +95,8 @@ export class PageFeed {
       this.#sent = undefined;
       this.#gone = true;
     }
-    const trouble = staleReason(engine);
+    // Why the page's data may be stale.
+    const trouble = engine.kind === 'unavailable' ? withCause(engine.failure) : undefined;
     const told = trouble ? render(trouble) : '';
     if (told !== this.#trouble) messages.push({ kind: 'engine', trouble });
     this.#trouble = told;
@@ -229,14 +231,4 @@ export interface MigrationSource {
   ended(topologyId: string): MigrationEnd | undefined;
   /** Calls back with the id of each topology whose migration changed. @returns a function that unsubscribes */
   onChange(listener: (topologyId: string) => void): () => void;
-}
-
-/**
- * Why the page's data may be stale, if the engine is not responding; undefined while it responds or is being connected
- * to.
- */
-function staleReason(status: EngineStatus): Text | undefined {
-  if (status.kind !== 'unavailable') return undefined;
-  const { what, why } = status.failure;
-  return why === undefined ? what : text('{0}: {1}', what, why);
 }

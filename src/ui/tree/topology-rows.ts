@@ -23,7 +23,10 @@ import { diagnosedHealth } from '../../domain/topology-health';
 import type { CommandId } from '../commands/command-ids';
 import { localize, t } from '../localize';
 
-/** Escapes text so that Markdown shows it verbatim, without links, images, HTML, table cells or line breaks. */
+/**
+ * Escapes text so that Markdown shows it verbatim, without links, images, HTML, table cells or line breaks.
+ * `MarkdownString.appendText` would make every space non-breaking, so that sentences would never wrap.
+ */
 export function escapeMarkdown(plain: string): string {
   return plain.replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');
 }

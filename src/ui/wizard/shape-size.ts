@@ -1,8 +1,8 @@
+import { majorityOf } from '../../domain/scaling/sizes';
 import type { ClusterSpec, ReplicationSpec, SentinelSpec, Shape, Spec } from '../../domain/spec';
 import {
   describeCost,
   describeSize,
-  majorityOf,
   sameSize,
   sizeOf,
   sizeWarnings,

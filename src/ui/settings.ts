@@ -82,11 +82,7 @@ export const settings = {
   },
 
   /** Calls back when the address on which ports are published changes. */
-  onPublishOnChange(listener: () => void): Disposable {
-    return workspace.onDidChangeConfiguration((change) => {
-      if (change.affectsConfiguration(`${SECTION}.${PUBLISH_ON}`)) listener();
-    });
-  },
+  onPublishOnChange: (listener: () => void) => onChange([PUBLISH_ON], listener),
 
   /** Whether to show topologies that were not created by this extension, and which containers to ignore. */
   discovery(): DiscoverySettings {
@@ -103,20 +99,16 @@ export const settings = {
     await setIgnored(settings.discovery().ignore.filter((name) => !names.includes(name)));
   },
 
-  onDiscoveryChange(listener: () => void): Disposable {
-    return workspace.onDidChangeConfiguration((change) => {
-      if (change.affectsConfiguration(`${SECTION}.discovery`)) listener();
-    });
-  },
+  onDiscoveryChange: (listener: () => void) => onChange(['discovery'], listener),
 
   /** Calls back when a setting that selects engines changes. */
-  onDockerContextChange(listener: () => void): Disposable {
-    return workspace.onDidChangeConfiguration((change) => {
-      const names = [DOCKER_CONTEXT, ENGINES_BESIDE];
-      if (names.some((name) => change.affectsConfiguration(`${SECTION}.${name}`))) listener();
-    });
-  },
+  onDockerContextChange: (listener: () => void) => onChange([DOCKER_CONTEXT, ENGINES_BESIDE], listener),
 };
+
+const onChange = (names: readonly string[], listener: () => void): Disposable =>
+  workspace.onDidChangeConfiguration((change) => {
+    if (names.some((name) => change.affectsConfiguration(`${SECTION}.${name}`))) listener();
+  });
 
 /** Writes the list to the scope in effect: a workspace's list replaces the user's. */
 async function setIgnored(names: readonly string[]): Promise<void> {

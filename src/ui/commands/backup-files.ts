@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { Uri, window } from 'vscode';
+import { type Uri, window } from 'vscode';
 import { appendOnlyBeside, exportBackup } from '../../app/backup';
 import { proposeImport } from '../../app/proposals/restore';
 import { exportFolderName } from '../../domain/backup';
@@ -9,7 +9,7 @@ import type { Command } from '../command-context';
 import { localize, t } from '../localize';
 import { backupIdsOf } from '../tree/top-rows';
 import { pickBackup, replaceData, savedData } from './backup';
-import { firstFolder } from './chosen-files';
+import { chooseFolder, firstFolder } from './chosen-files';
 import { chooseEngine, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { quickPick } from './quick-pick';
@@ -65,17 +65,7 @@ export const exportBackupCommand: Command = async (from, args) => {
   const { monitor, log } = id === undefined ? await chooseEngine(from, args) : from;
   const backup =
     id === undefined ? await pickBackup(monitor, t('Export a backup')) : await savedData(monitor, id);
-  const name = exportFolderName(backup);
-  const [parent] =
-    (await window.showOpenDialog({
-      title: t('Select a folder for {0}', name),
-      openLabel: t('Export Here'),
-      canSelectFiles: false,
-      canSelectFolders: true,
-      defaultUri: firstFolder(),
-    })) ?? [];
-  if (!parent) throw new Cancelled();
-  const folder = pathOf(Uri.joinPath(parent, name));
+  const folder = pathOf(await chooseFolder(exportFolderName(backup)));
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
     exportBackup(monitor, backup, folder, operation),
   );

@@ -1,9 +1,10 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { Uri, workspace } from 'vscode';
+import { Uri, window, workspace } from 'vscode';
 import type { ExportedFile } from '../../domain/export/blueprint';
-import { errorMessage, Failure } from '../../domain/failure';
+import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
+import { t } from '../localize';
 
 /** The initial folder of file dialogs: the first workspace folder, or the user's home. */
 export const firstFolder = (): Uri => workspace.workspaceFolders?.[0]?.uri ?? Uri.file(homedir());
@@ -63,3 +64,17 @@ const exists = (uri: Uri): Promise<boolean> =>
 
 const notWritten = (uri: Uri, why: string): Failure =>
   new Failure(text('{0} could not be written', placeOf(uri)), { why, remedies: ['retry'] });
+
+/** Asks where a new folder of this name belongs. @throws Cancelled */
+export async function chooseFolder(name: string): Promise<Uri> {
+  const [parent] =
+    (await window.showOpenDialog({
+      canSelectFiles: false,
+      canSelectFolders: true,
+      openLabel: t('Export Here'),
+      title: t('Select a folder for {0}', name),
+      defaultUri: firstFolder(),
+    })) ?? [];
+  if (!parent) throw new Cancelled();
+  return Uri.joinPath(parent, name);
+}

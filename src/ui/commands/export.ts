@@ -2,11 +2,10 @@ import { commands, type QuickPickItem, Uri, window, workspace } from 'vscode';
 import { blueprintNow, composeFolder, type ExportForm } from '../../app/export';
 import { START_COMMAND } from '../../domain/export/compose';
 import { shellScript } from '../../domain/export/shell-script';
-import { Cancelled } from '../../domain/failure';
 import { text } from '../../domain/text';
 import type { Command } from '../command-context';
 import { localize, t } from '../localize';
-import { firstFolder, hasPermissions, placeOf, writeNewFolder } from './chosen-files';
+import { chooseFolder, hasPermissions, placeOf, writeNewFolder } from './chosen-files';
 import { pickTopology } from './pick';
 import { withViewProgress } from './progress';
 import { quickPick } from './quick-pick';
@@ -70,19 +69,6 @@ async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
   ];
   const picked = await quickPick(items, { placeHolder: t('Include the password?') });
   return picked.with;
-}
-
-async function chooseFolder(name: string): Promise<Uri> {
-  const [parent] =
-    (await window.showOpenDialog({
-      canSelectFiles: false,
-      canSelectFolders: true,
-      openLabel: t('Export Here'),
-      title: t('Select a folder for {0}', name),
-      defaultUri: firstFolder(),
-    })) ?? [];
-  if (!parent) throw new Cancelled();
-  return Uri.joinPath(parent, name);
 }
 
 /** @param isOpen whether the folder holds secrets that everyone who can open it can read */

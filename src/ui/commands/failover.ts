@@ -14,7 +14,7 @@ import { isSelected, selectedFirst } from '../tree/selection';
 import { confirmAndRun } from './confirm';
 import { inform, offerCommand } from './inform';
 import { pickTopology } from './pick';
-import { pickUnlessSingle, quickPick } from './quick-pick';
+import { pickUnlessSingle } from './quick-pick';
 
 /**
  * Fails over to a replica; invoked on a topology, a master or a replica. If the master is lost, it offers to promote a
@@ -69,9 +69,7 @@ async function choosePlan(topology: TopologySnapshot, shard: Shard): Promise<Fai
 
 async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
   const { shards } = topologyStructure(topology);
-  const [only, ...more] = shards;
-  if (!only) throw new Failure(text('{0} has no master and no replica', topology.name));
-  if (more.length === 0) return only;
+  if (shards.length === 0) throw new Failure(text('{0} has no master and no replica', topology.name));
   const holdsSelected = ({ master, replicas }: Shard) =>
     [master, ...replicas].some((node) => node && isSelected(node.id));
   const items = selectedFirst(shards, holdsSelected).map((shard) => ({
@@ -79,7 +77,7 @@ async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
     description: shard.replicas.map((r) => r.name).join(', '),
     shard,
   }));
-  const picked = await quickPick(items, { placeHolder: t('Select a master to fail over') });
+  const picked = await pickUnlessSingle(items, { placeHolder: t('Select a master to fail over') });
   return picked.shard;
 }
 
@@ -104,15 +102,13 @@ async function choosePromotion(
   topology: TopologySnapshot,
   plan: Extract<FailoverPlan, { kind: 'cannot' }>,
 ): Promise<Promotion> {
-  const [first, ...more] = plan.promotions;
-  if (!first)
+  if (plan.promotions.length === 0)
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  if (more.length === 0) return first;
   const items = plan.promotions.map((promotion) => ({
     label: promotion.to.name,
     description: t('missing {0} that another replica has', formatBytes(promotion.behindBytes)),
     promotion,
   }));
-  const picked = await quickPick(items, { placeHolder: localize(plan.why) });
+  const picked = await pickUnlessSingle(items, { placeHolder: localize(plan.why) });
   return picked.promotion;
 }

@@ -215,14 +215,12 @@ export async function chooseMigration(
   const { running } = migrations;
   const [id] = args;
   const wanted = typeof id === 'string' ? running.filter((one) => one === id) : running;
-  const [only, ...more] = wanted;
-  if (only === undefined) throw new Failure(text('No slot migration is running in this window.'));
-  if (more.length === 0) return only;
+  if (wanted.length === 0) throw new Failure(text('No slot migration is running in this window.'));
   const items = selectedFirst(wanted, isSelected).map((topologyId) => ({
     label: sessions.of(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
     topologyId,
   }));
-  const chosen = await quickPick(items, { placeHolder: localize(which) });
+  const chosen = await pickUnlessSingle(items, { placeHolder: localize(which) });
   return chosen.topologyId;
 }
 

@@ -149,8 +149,7 @@ async function chooseFinding(
 ): Promise<RepairableFinding | undefined> {
   const repairable = repairableFindings(found);
   if (typeof wanted === 'string') return currentFinding(repairable, wanted);
-  const [only, ...more] = repairable;
-  if (!only || more.length === 0) return only;
+  if (repairable.length < 2) return repairable[0];
   const items = repairable.map((finding) => ({
     label: localize(finding.what),
     detail: localize(repairText(finding.remedy.repair, nodes)),

@@ -35,16 +35,14 @@ async function chooseMaster(topology: TopologySnapshot): Promise<NodeSnapshot> {
   const masters = topologyStructure(topology).shards.flatMap(({ master, replicas }) =>
     master ? [{ master, replicas }] : [],
   );
-  const [only, ...more] = masters;
-  if (!only) throw new Failure(text('No master of {0} is responding', topology.name));
-  if (more.length === 0) return only.master;
+  if (masters.length === 0) throw new Failure(text('No master of {0} is responding', topology.name));
   const items = selectedFirst(masters, ({ master }) => isSelected(master.id)).map(({ master, replicas }) => ({
     label: master.name,
     description: t('slots {0}', formatSlots(ownSlots(master)) || t('none')),
     detail: replicas.length === 1 ? t('1 replica') : t('{0} replicas', replicas.length),
     master,
   }));
-  const picked = await quickPick(items, {
+  const picked = await pickUnlessSingle(items, {
     title: t('Add Replica to {0}', topology.name),
     placeHolder: t('Select the master to replicate'),
   });

@@ -28,7 +28,7 @@ import { firstFolder, placeOf } from './chosen-files';
 import { confirm, runWithProgress } from './confirm';
 import { inform, newPasswordNote, offerCommand, offerPassword } from './inform';
 import { pickTopology } from './pick';
-import { quickPick } from './quick-pick';
+import { pickUnlessSingle } from './quick-pick';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
 interface TopologyFile extends ParsedFile {
@@ -73,15 +73,13 @@ function inFront(): Uri | undefined {
 
 async function pick(): Promise<Uri> {
   const files = await workspace.findFiles(FILE_GLOB, '**/node_modules/**', 100);
-  const [only, ...more] = files;
-  if (!only) {
+  if (files.length === 0) {
     throw new Failure(text('There is no topology file in this workspace'), {
       next: text('Save a topology as a file, or create a file whose name ends with {0}.', FILE_ENDING),
     });
   }
-  if (more.length === 0) return only;
   const items = files.map((uri) => ({ label: workspace.asRelativePath(uri), uri }));
-  const picked = await quickPick(items, { placeHolder: t('Which topology file?') });
+  const picked = await pickUnlessSingle(items, { placeHolder: t('Which topology file?') });
   return picked.uri;
 }
 

@@ -7,7 +7,7 @@ import { masterNameProblem } from '../../domain/validate-spec';
 import { t } from '../localize';
 import { settings } from '../settings';
 import type { Draft } from './draft';
-import { askInTurn, type Choice, forbid, type Step } from './prompt';
+import { askInTurn, askLine, type Choice, forbid, type Step } from './prompt';
 
 type Kind = 'none' | 'generated' | 'own' | 'users';
 
@@ -54,14 +54,12 @@ function whoReachesPorts(): string {
 }
 
 function ownPassword(title: string): Promise<string | undefined> {
-  const ask: Step<string> = (prompt, value) =>
-    prompt.line({
-      prompt: t('Password of every data node (requirepass, masterauth)'),
-      value,
-      masked: true,
-      validate: (typed) => forbid(passwordProblem(typed)),
-    });
-  return askInTurn({ title, within: true }, [ask], '');
+  return askLine(title, {
+    prompt: t('Password of every data node (requirepass, masterauth)'),
+    value: '',
+    masked: true,
+    validate: (typed) => forbid(passwordProblem(typed)),
+  });
 }
 
 /** Asks what applications may do, which log in as the user `app`. */

@@ -3,7 +3,7 @@ import { text } from '../../domain/text';
 import { freeName, imageProblem, nameProblem, OWN_IMAGE } from '../../domain/validate-spec';
 import { t } from '../localize';
 import type { Draft, WizardContext } from './draft';
-import { askInTurn, type Choice, forbid, type Step } from './prompt';
+import { askLine, type Choice, forbid, type Step } from './prompt';
 
 /** Asks for the name. If it is taken on the engine, the error suggests a free one. */
 export function nameStep(context: WizardContext): Step<Draft> {
@@ -65,14 +65,13 @@ function otherItem(): Choice<typeof OTHER> {
 }
 
 async function otherImage(title: string, present: string): Promise<string | undefined> {
-  const ask: Step<string> = (prompt, value) =>
-    prompt.line({
-      prompt: t('Image reference. It is downloaded if the engine does not have it.'),
-      placeholder: OWN_IMAGE,
-      value,
-      validate: (typed) => forbid(imageProblem(typed.trim())),
-    });
-  return (await askInTurn({ title, within: true }, [ask], present))?.trim();
+  const image = await askLine(title, {
+    prompt: t('Image reference. It is downloaded if the engine does not have it.'),
+    placeholder: OWN_IMAGE,
+    value: present,
+    validate: (typed) => forbid(imageProblem(typed.trim())),
+  });
+  return image?.trim();
 }
 
 /** An image that the wizard offers. */

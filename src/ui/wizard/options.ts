@@ -25,7 +25,7 @@ import { localize, t } from '../localize';
 import { settings } from '../settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
 import type { Draft, WizardContext } from './draft';
-import { askInTurn, type Choice, forbid, remarkOn, type Step, wholeNumber } from './prompt';
+import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, wholeNumber } from './prompt';
 
 interface Outcome {
   readonly draft: Draft;
@@ -335,7 +335,7 @@ const extraLinesStep: Step<Draft> = async (ask, draft) => {
     // Each line was validated when it was entered, so going back counts as done.
     const chosen = picked ?? DONE;
     if (chosen === DONE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
-    const typed = await askLine(ask.title, present[chosen] ?? '');
+    const typed = await askDirective(ask.title, present[chosen] ?? '');
     if (typed !== undefined) lines = withLine(present, chosen, typed);
   }
 };
@@ -354,14 +354,12 @@ const addItem = (value: number): Choice<number> => ({ value, label: `$(add) ${t(
 
 const doneItem = (): Choice<number> => ({ value: DONE, label: `$(check) ${t('Done')}` });
 
-function askLine(title: string, present: string): Promise<string | undefined> {
-  const ask: Step<string> = (prompt, value) =>
-    prompt.line({
-      prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
-      value,
-      validate: (typed) => forbid(extraConfigProblem(typed)),
-    });
-  return askInTurn({ title, within: true }, [ask], present);
+function askDirective(title: string, present: string): Promise<string | undefined> {
+  return askLine(title, {
+    prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
+    value: present,
+    validate: (typed) => forbid(extraConfigProblem(typed)),
+  });
 }
 
 /** The item that finishes the wizard. It describes the topology and warns of unwise settings. */

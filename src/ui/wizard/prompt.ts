@@ -152,6 +152,10 @@ export async function askInTurn<S>(
   return known;
 }
 
+/** Asks for one line within another sequence. @returns undefined if the user went back */
+export const askLine = (title: string, entry: Entry): Promise<string | undefined> =>
+  new Prompt(title, { canGoBack: true, number: undefined }).line(entry);
+
 /** The position of a question in its sequence. */
 interface StepPosition {
   readonly canGoBack: boolean;

@@ -156,41 +156,30 @@ export function parseToHost(v: unknown): ToHost | undefined {
     return { kind: 'showTable', asTable: v.asTable };
   if (v.kind === 'refused' && typeof v.why === 'string') return { kind: 'refused', why: v.why };
   if (v.kind !== 'call' || !Number.isSafeInteger(v.id) || !isRecord(v.call)) return undefined;
-  const { call } = v;
-  const id = v.id as number;
+  const call = pageCall(v.call);
+  return call && { kind: 'call', id: v.id as number, call };
+}
+
+function pageCall(call: Record<string, unknown>): PageCall | undefined {
   if (call.name === 'node' && typeof call.node === 'string') {
     const action = NODE_ACTIONS.find((a) => a === call.action);
     const fault = FAULTS.find((f) => f === call.fault);
     const line = typeof call.line === 'string' && { line: call.line };
-    return (
-      action && {
-        kind: 'call',
-        id,
-        call: { name: 'node', node: call.node, action, ...(fault && { fault }), ...line },
-      }
-    );
+    return action && { name: 'node', node: call.node, action, ...(fault && { fault }), ...line };
   }
   if (call.name === 'report' && typeof call.drill === 'number') {
     const action = REPORT_ACTIONS.find((a) => a === call.action);
-    return action && { kind: 'call', id, call: { name: 'report', action, drill: call.drill } };
+    return action && { name: 'report', action, drill: call.drill };
   }
   if (call.name === 'topology') {
     const action = TOPOLOGY_ACTIONS.find((a) => a === call.action);
     const finding = typeof call.finding === 'string' ? { finding: call.finding } : {};
     const setting = SETTINGS.find((s) => s === call.setting);
-    return (
-      action && {
-        kind: 'call',
-        id,
-        call: { name: 'topology', action, ...finding, ...(setting && { setting }) },
-      }
-    );
+    return action && { name: 'topology', action, ...finding, ...(setting && { setting }) };
   }
-  if (call.name === 'slotStats') return { kind: 'call', id, call: { name: 'slotStats' } };
-  if (call.name === 'remedy' && typeof call.id === 'number')
-    return { kind: 'call', id, call: { name: 'remedy', id: call.id } };
-  const other = call.name === 'console' ? consoleCall(call) : movingCall(call);
-  return other && { kind: 'call', id, call: other };
+  if (call.name === 'slotStats') return { name: 'slotStats' };
+  if (call.name === 'remedy' && typeof call.id === 'number') return { name: 'remedy', id: call.id };
+  return call.name === 'console' ? consoleCall(call) : movingCall(call);
 }
 
 function consoleCall({ action, node, line }: Record<string, unknown>): ConsoleCall | undefined {

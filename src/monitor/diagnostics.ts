@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listAllContainers } from '../docker/containers';
 import type { Engine } from '../docker/engine';
+import { getOrCreate } from '../domain/cache';
 import { deepEqual } from '../domain/deep-equal';
 import { Emitter } from '../domain/emitter';
 import type { NodeEvidence } from '../domain/evidence';
@@ -181,9 +182,7 @@ export class Diagnostics {
   }
 
   #case(id: string): TopologyDiagnostics {
-    const present = this.#cases.get(id);
-    if (present) return present;
-    const made: TopologyDiagnostics = {
+    return getOrCreate(this.#cases, id, () => ({
       evidence: new Map(),
       gatheredAt: Number.NEGATIVE_INFINITY,
       mark: '',
@@ -192,9 +191,7 @@ export class Diagnostics {
       judged: undefined,
       judgedAt: 0,
       findings: NONE,
-    };
-    this.#cases.set(id, made);
-    return made;
+    }));
   }
 
   #withEvidence(topology: TopologySnapshot): TopologySnapshot {

@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { errorMessage } from '../../domain/failure';
+import { isRecord } from '../../domain/json';
 import type { Log } from '../../domain/log';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import type { EngineSession, EngineSessions } from '../../monitor/engine-sessions';
@@ -188,7 +189,7 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
 }
 
 function topologyIdIn(state: unknown): string | undefined {
-  if (typeof state !== 'object' || state === null || !('topologyId' in state)) return undefined;
+  if (!isRecord(state)) return undefined;
   return typeof state.topologyId === 'string' && state.topologyId !== '' ? state.topologyId : undefined;
 }
 

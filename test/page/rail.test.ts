@@ -124,19 +124,30 @@ test('a hundred entries are in the document at most', async () => {
   await o.close();
 });
 
-test('an unchanged activity costs nothing', { tags: ['all'] }, async () => {
+test('an unchanged activity is not drawn again', { tags: ['all'] }, async () => {
   const o = await open();
-  await o.show(sentinel(), {}, { timeline: many(160) });
-  await expect.poll(() => rail(o).locator('.entry').count()).toBe(100);
-  const took = await o.page.evaluate(() => {
-    const times = Array.from({ length: 9 }, () => {
-      const start = performance.now();
-      window.dispatchEvent(new MessageEvent('message', { data: { kind: 'engine', trouble: undefined } }));
-      return performance.now() - start;
-    });
-    return Math.min(...times);
-  });
-  expect(took).toBeLessThan(5);
+  await o.show(sentinel());
+  const reads = await o.page.evaluate(
+    (json) => {
+      let count = 0;
+      const changed = JSON.parse(json).map((entry: { what: unknown }) => ({
+        ...entry,
+        get what() {
+          count++;
+          return entry.what;
+        },
+      }));
+      return [{ kind: 'timeline', changed }, { kind: 'engine' }].map((data) => {
+        count = 0;
+        window.dispatchEvent(new MessageEvent('message', { data }));
+        return count;
+      });
+    },
+    JSON.stringify(many(160)),
+  );
+  expect(await rail(o).locator('.entry').count()).toBe(100);
+  expect(reads[0]).toBeGreaterThanOrEqual(100);
+  expect(reads[1]).toBe(0);
   await o.close();
 });
 

@@ -1,6 +1,7 @@
 /** Where the files of a topology's nodes name each other. Each node has its own port, which outlasts any address. */
 
-import { isLoopback } from '../addresses';
+/** Not all of the loopback range: the networks of the built-in engine lie in it. */
+const LOCALHOST = '127.0.0.1';
 
 /** `replicaof`, and what sentinels write about the master, its replicas and each other. */
 const IN_CONFIGURATION =
@@ -29,7 +30,7 @@ export function mentionsIn(content: string): Mention[] {
 /** Such a file with other addresses. @param addressFor returns undefined to leave one as it is */
 export function withAddresses(content: string, addressFor: (mention: Mention) => string | undefined): string {
   const replace = (offset: number) => (all: string, before: string, address: string, port: string) =>
-    isLoopback(address) ? all : before + (addressFor({ address, port: Number(port) - offset }) ?? address);
+    address === LOCALHOST ? all : before + (addressFor({ address, port: Number(port) - offset }) ?? address);
   return content.replace(IN_CONFIGURATION, replace(0)).replace(IN_CLUSTER_FILE, replace(BUS_OFFSET));
 }
 

@@ -1,5 +1,6 @@
+import { deepStrictEqual } from 'node:assert';
 import type { Application } from '../../src/app/application';
-import { createBackup, restoreBackup } from '../../src/app/backup';
+import { createBackup } from '../../src/app/backup';
 import { failOver } from '../../src/app/failover';
 import { moveSlots } from '../../src/app/migration';
 import { addNodes, planAddition, removeNode } from '../../src/app/scaling';
@@ -11,6 +12,8 @@ import { planRemoval } from '../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import { render } from '../../src/domain/text';
 import { observedRole } from '../../src/domain/topology';
+import { restoreBackup } from '../../src/operations/backup/restore-backup';
+import { pathOf, type RestorePath } from '../engine/backup/restore-path';
 import { lookAt, node, work } from '../engine/create/bed';
 import { deleteBackupsOf } from '../search/backups';
 import { AMPLE_HEADROOM, type DataSet, dataSet } from './data-set';
@@ -25,8 +28,8 @@ export const dataPorts = ({ nodes }: TopologySnapshot): number[] =>
     .map(({ container, port }) => container?.publishedPort ?? port);
 
 /**
- * Takes a generated data set through backup, adding nodes, resharding, failover, restore and removing nodes, and compares
- * it after each. The topology ends with the size it had, ready for the next data set.
+ * Takes a generated data set through backup, a restore of snapshots, adding nodes, resharding, failover, a restore of keys
+ * and removing nodes, and compares it after each. The topology ends with the size it had, ready for the next data set.
  */
 export class RoundTrip {
   /** The operations that refused for lack of memory, and were repeated without a limit. */
@@ -50,6 +53,10 @@ export class RoundTrip {
     this.#memory = data;
     try {
       await this.#step('backup', (t) => createBackup(app, t, t.name, work()));
+      // With little memory to spare, keys are always copied.
+      this.#memory = { ...data, headroom: data.headroom && AMPLE_HEADROOM };
+      await this.#restore(saved, 'snapshots');
+      this.#memory = data;
       const isCluster = this.topology.shape === 'cluster';
       const master = isCluster
         ? await this.#add({ kind: 'shard', replicas: 0 })
@@ -57,7 +64,7 @@ export class RoundTrip {
       if (isCluster) await this.#reshard(master, data);
       const successor = await this.#add({ kind: 'replica', of: master.id });
       await this.#step('failover', (t) => failOver(app, t, successor.id, work()));
-      await this.#restore(saved);
+      await this.#restore(saved, 'keys');
       await this.#remove(master);
       if (isCluster) await this.#remove(successor);
       return data;
@@ -134,8 +141,8 @@ export class RoundTrip {
     });
   }
 
-  /** Restores over a little other data, and in a cluster into another layout. */
-  async #restore(saved: Contents): Promise<void> {
+  /** Restores over a little other data. */
+  async #restore(saved: Contents, path: RestorePath): Promise<void> {
     await this.#write((features) => {
       const other = dataSet(-this.seed, features);
       return { ...other, keys: other.keys.slice(0, 12) };
@@ -145,10 +152,12 @@ export class RoundTrip {
     );
     if (!backup) throw new Error('the backup is not listed');
     await this.#step(
-      'restore',
+      `restore of ${path}`,
       async (t) => {
-        const said = render(await restoreBackup(this.app, backup, t, work()));
-        if (!said.endsWith(`: ${saved.size - 1} keys`)) throw new Error(`unexpected result: ${said}`);
+        const operation = work();
+        const loadFrom = path === 'snapshots' ? 0 : Number.POSITIVE_INFINITY;
+        const result = await restoreBackup(this.app.monitor, backup, t.id, operation, loadFrom);
+        deepStrictEqual({ ...result, path: pathOf(operation) }, { keys: saved.size - 1, expired: 0, path });
       },
       saved,
     );

@@ -111,7 +111,7 @@ export async function idle({ name, connection }: SavingMaster, signal: AbortSign
   await waitUntil(
     text('{0}: waiting for a running save to finish', name),
     async () => {
-      const info = parseInfo(String(await connection.run(['INFO', 'persistence'])));
+      const info = await persistence({ name, connection });
       const busy = BUSY.find((field) => Number(info.get(field) ?? 0) > 0);
       return busy === undefined ? true : new NotYet(`${name}: ${busy}`);
     },
@@ -125,6 +125,9 @@ const BUSY = [
   'aof_rewrite_scheduled',
   'module_fork_in_progress',
 ];
+
+export const isSaving = (info: ReadonlyMap<string, string>): boolean =>
+  BUSY.some((field) => Number(info.get(field)) > 0);
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
 const WRITTEN_MS = 900_000;

@@ -16,6 +16,8 @@ export interface Server {
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
 export const BULK_MS = 120_000;
 
+const SETTING_MS = 10_000;
+
 const SCAN_COUNT = '1000';
 
 /**
@@ -26,15 +28,24 @@ export async function tryIn(
   { connection }: Server,
   db: number,
   commands: readonly Command[],
+  timeoutMs = BULK_MS,
 ): Promise<(BytesReply | ServerError)[]> {
-  const [selected, ...replies] = await connection.batchBytes([['SELECT', String(db)], ...commands], BULK_MS);
+  const [selected, ...replies] = await connection.batchBytes(
+    [['SELECT', String(db)], ...commands],
+    timeoutMs,
+  );
   if (selected instanceof ServerError) throw selected;
   return replies;
 }
 
 /** Like {@link tryIn}. @throws Failure naming the server if it rejects a command */
-export async function runIn(server: Server, db: number, commands: readonly Command[]): Promise<BytesReply[]> {
-  return (await tryIn(server, db, commands)).map((reply, i) => {
+export async function runIn(
+  server: Server,
+  db: number,
+  commands: readonly Command[],
+  timeoutMs = BULK_MS,
+): Promise<BytesReply[]> {
+  return (await tryIn(server, db, commands, timeoutMs)).map((reply, i) => {
     if (!(reply instanceof ServerError)) return reply;
     throw new Failure(text('{0} rejected {1}', server.name, String(commands[i]?.[0])), {
       why: reply.message,
@@ -65,6 +76,12 @@ export const infoOf = async (
   section = 'default',
 ): Promise<ReadonlyMap<string, string>> =>
   parseInfo(String(await connection.run(['INFO', section], BULK_MS)));
+
+/** Undefined if the server does not tell. */
+export async function settingOf({ connection }: Server, name: string): Promise<string | undefined> {
+  const [reply] = await connection.batch([['CONFIG', 'GET', name]], SETTING_MS);
+  return Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined;
+}
 
 /** The number of keys by database, from lines such as `db0:keys=3,expires=1`. */
 export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number> {

@@ -31,6 +31,8 @@ const CONFIG = 'saved-data.conf';
 /** The server's folder. It has a link to the snapshot, which SAVE replaces without touching the backup. */
 const WORK_DIR = '/loaded';
 
+export const SAVED_SNAPSHOT = `${WORK_DIR}/${DUMP_FILE}`;
+
 /** More than servers in use have; databases without keys cost next to nothing. */
 const DATABASES = 1024;
 
@@ -50,6 +52,8 @@ export interface LoadedServer extends TemporaryServer {
   readonly losses: readonly Text[];
   /** The memory that the data takes. */
   readonly bytes: number;
+  /** The size of the file that it has loaded. */
+  readonly fileBytes: number;
   /** A snapshot of everything but the keys. A second server makes it, so this one keeps them. */
   snapshotWithoutKeys(): Promise<Buffer>;
 }
@@ -107,6 +111,7 @@ async function loadShard(
       expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
       losses: isLog ? replayLosses(shard.node, image, server.words()) : [],
       bytes: memoryOf(info).data,
+      fileBytes: shard.bytes,
       snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
     };
   } catch (error) {
@@ -135,7 +140,7 @@ async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: Abo
   try {
     await deleteKeys(server, signal);
     await runIn(server, 0, [['SAVE']]);
-    const snapshot = await readFile(engine, server.containerId, `${WORK_DIR}/${DUMP_FILE}`, signal);
+    const snapshot = await readFile(engine, server.containerId, SAVED_SNAPSHOT, signal);
     if (!snapshot) throw new Failure(text('The backup could not be read'));
     return snapshot;
   } finally {

@@ -12,12 +12,11 @@ import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { NodeConnection } from '../../redis/connection';
-import { NoRoute } from '../../redis/dial';
-import { dumpFileOf, idle } from './consistent-save';
-import { deleteKeys, fieldOf, infoOf, listOf, runIfKnown, runIn, type Server, tryIn } from './keyspace';
+import { dumpFileOf } from './consistent-save';
+import { deleteKeys, fieldOf, listOf, runIfKnown, runIn, type Server } from './keyspace';
 import type { LoadedServer } from './loaded-server';
 import type { Module } from './modules';
+import { allowsDebug, reload, rewritten } from './reload';
 import type { Master, RestoreTarget } from './restore-target';
 
 /** Modules that keep no data outside of keys, or only along with search indexes. */
@@ -97,33 +96,6 @@ async function definitionsOf(server: Server): Promise<Map<string, string>> {
   );
 }
 
-/** Connects from inside the container, as `enable-debug-command local` requires. */
-async function locally<T>(
-  monitor: EngineMonitor,
-  { name, node }: Master,
-  act: (server: Server) => Promise<T>,
-): Promise<T> {
-  const target = monitor.targetTo(node.id);
-  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-  const connection = new NodeConnection({ ...target, address: undefined, published: undefined });
-  try {
-    return await act({ name, connection });
-  } finally {
-    connection.close();
-  }
-}
-
-async function allowsDebug(monitor: EngineMonitor, master: Master): Promise<boolean> {
-  try {
-    const [help] = await locally(monitor, master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
-    return Array.isArray(help);
-  } catch (error) {
-    // It does not listen on its loopback address.
-    if (error instanceof NoRoute && error.how === 'refused') return false;
-    throw error;
-  }
-}
-
 /** Deletes all keys of a master, and leaves it with the planned module data. @throws Failure, Cancelled */
 export async function resetMaster(
   monitor: EngineMonitor,
@@ -144,33 +116,14 @@ async function loadSnapshot(
   monitor: EngineMonitor,
   master: Master,
   content: Buffer,
-  { signal, proveLock }: OperationContext,
+  operation: OperationContext,
 ): Promise<void> {
+  const { signal } = operation;
   const engine = await monitor.connect();
   const { id } = containerOf(master.node);
   const { folder, file } = await dumpFileOf(master);
   const owner = await ownerOfFolder(engine, id, folder, signal);
-  const hasAof = (await infoOf(master, 'persistence')).get('aof_enabled') === '1';
-  await idle(master, signal);
-  await proveLock?.();
-  await putFiles(engine, id, folder, [{ path: file, content, mode: 0o644, uid: 0, gid: 0, ...owner }], {
-    signal,
-  });
-  await proveLock?.();
-  await locally(monitor, master, (server) =>
-    runIn(server, 0, [
-      ['DEBUG', 'RELOAD', 'NOSAVE'],
-      // What is loaded reaches neither replicas nor the AOF, so both have to start over.
-      ['DEBUG', 'CHANGE-REPL-ID'],
-      ['CLIENT', 'KILL', 'TYPE', 'replica'],
-      ...(hasAof ? [['BGREWRITEAOF']] : []),
-    ]),
-  );
-  await idle(master, signal);
-  if (hasAof && (await infoOf(master, 'persistence')).get('aof_last_bgrewrite_status') !== 'ok') {
-    throw new Failure(text('{0} could not write its snapshot', master.name), {
-      why: 'aof_last_bgrewrite_status:err',
-      next: text('Check its log; a full disk is the usual cause.'),
-    });
-  }
+  const files = [{ path: file, content, mode: 0o644, uid: 0, gid: 0, ...owner }];
+  await reload(monitor, master, () => putFiles(engine, id, folder, files, { signal }), operation);
+  await rewritten(master, signal);
 }

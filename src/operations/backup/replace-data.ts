@@ -10,6 +10,7 @@ import { settleAll } from '../wait';
 import { compareKeys, type Differences } from './compare-keys';
 import { dataMasters } from './data-masters';
 import { infoOf, keyCounts, listOf, runIn, sum } from './keyspace';
+import { type LoadedShard, loadSnapshot, REPLICAS_MS } from './load-snapshot';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './plan-restore';
 import { progressCounter } from './progress';
@@ -17,6 +18,7 @@ import { restoreFunctions } from './restore-functions';
 import { restoreKeys } from './restore-keys';
 import { isSameCache } from './restore-room';
 import type { Master, RestoreTarget } from './restore-target';
+import type { StagedShard } from './stage-snapshots';
 
 export interface Replaced {
   /** The number of keys that have arrived, as counted on the masters. */
@@ -38,14 +40,16 @@ interface Baseline {
 /**
  * Replaces all data of the target, and compares the result with the source. If it fails halfway, the target has only
  * part of the data: the caller restores the previous data.
+ * @param staged the snapshots that the masters load; without any, keys are copied
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
 export async function replaceData(
   monitor: EngineMonitor,
   plan: RestorePlan,
   operation: OperationContext,
+  staged: readonly StagedShard[] = [],
 ): Promise<Replaced> {
-  const { from, to, moduleData } = plan;
+  const { to, moduleData } = plan;
   const total = formatCount(plan.keys);
   const baselines = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await infoOf(master, 'all') })),
@@ -53,23 +57,13 @@ export async function replaceData(
   operation.step(text('Deleting the current data'));
   await operation.proveLock?.();
   await settleAll(to.masters.map((master) => resetMaster(monitor, master, moduleData, operation)));
-  await operation.proveLock?.();
-  await settleAll(to.masters.map((master) => restoreFunctions(master, plan.libraries)));
   // Only now: until its flush, a full cache evicts keys of the previous data.
   const emptied = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
   );
-  const copied = progressCounter(operation, (count) =>
-    text('Restoring keys: {0} of {1}', formatCount(count), total),
-  );
-  const rejected = sum(await settleAll(from.map((server) => restoreKeys(server, to, copied, operation))));
-  const lagging = (await settleAll(baselines.map(waitForReplicas))).flat();
-
-  const compared = progressCounter(operation, (count) =>
-    text('Checking keys: {0} of {1}', formatCount(count), total),
-  );
-  compared(0);
-  const differences = await compareKeys(from, to, compared, operation.signal);
+  const { rejected, lagging, differences } = await (staged.length > 0
+    ? loadSnapshots(monitor, plan, staged, baselines, operation)
+    : copyKeys(plan, baselines, operation));
   const { missing, different, extra, unchecked } = differences;
   await refuseOtherMasters(monitor, to);
   const { shortage, evictions, evicted, areMany } = await memoryLosses(plan, emptied, rejected);
@@ -102,21 +96,78 @@ export async function replaceData(
   return { keys, expired: Math.max(0, plan.keys - Math.max(missing, evicted) - keys), isComplete, remarks };
 }
 
-/** How long replicas may take to receive the last writes, in ms. */
-const REPLICAS_MS = 30_000;
+/** What the emptied masters have received. */
+interface Filled {
+  /** The number of keys that were rejected for lack of memory. */
+  readonly rejected: number;
+  readonly lagging: readonly Text[];
+  readonly differences: Differences;
+}
+
+async function copyKeys(
+  plan: RestorePlan,
+  baselines: readonly Baseline[],
+  operation: OperationContext,
+): Promise<Filled> {
+  const { from, to } = plan;
+  await operation.proveLock?.();
+  await settleAll(to.masters.map((master) => restoreFunctions(master, plan.libraries)));
+  const copied = progressCounter(operation, (count) =>
+    text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
+  );
+  const rejected = sum(await settleAll(from.map((server) => restoreKeys(server, to, copied, operation))));
+  const lagging = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
+  return { rejected, lagging, differences: await compareEach(plan, operation) };
+}
+
+async function loadSnapshots(
+  monitor: EngineMonitor,
+  plan: RestorePlan,
+  staged: readonly StagedShard[],
+  baselines: readonly Baseline[],
+  operation: OperationContext,
+): Promise<Filled> {
+  const compared = checkProgress(plan, operation);
+  const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, compared, operation)));
+  await operation.proveLock?.();
+  const shards = await settleAll(
+    baselines.map(async (baseline) => {
+      const { master } = baseline;
+      const shard = loaded.find((one) => one.master === master);
+      // A snapshot has only the functions of its own shard.
+      await restoreFunctions(master, plan.libraries);
+      const isSame = shard?.isSame ?? keyCounts(await infoOf(master, 'keyspace')).size === 0;
+      return { isSame, lagging: await waitForReplicas(baseline, shard) };
+    }),
+  );
+  const areSame = shards.every(({ isSame }) => isSame);
+  if (!areSame) operation.step(text('The checksums differ, so each key is compared'));
+  const differences = areSame
+    ? { missing: 0, different: 0, extra: 0, unchecked: sum(loaded.map(({ unchecked }) => unchecked)) }
+    : await compareEach(plan, operation);
+  return { rejected: 0, lagging: shards.flatMap(({ lagging }) => lagging), differences };
+}
+
+const checkProgress = ({ keys }: RestorePlan, operation: OperationContext): ((keys: number) => void) =>
+  progressCounter(operation, (count) =>
+    text('Checking keys: {0} of {1}', formatCount(count), formatCount(keys)),
+  );
+
+function compareEach(plan: RestorePlan, operation: OperationContext): Promise<Differences> {
+  const compared = checkProgress(plan, operation);
+  compared(0);
+  return compareKeys(plan.from, plan.to, compared, operation.signal);
+}
 
 /** Waits until a master's replicas have received what was written. @returns a remark if some have not */
-async function waitForReplicas({ master, before }: Baseline): Promise<Text[]> {
-  const replicas = Number(before.get('connected_slaves') ?? 0);
-  const [confirmed] = await runIn(master, 0, [['WAIT', String(replicas), String(REPLICAS_MS)]]);
-  if (Number(confirmed) >= replicas) return [];
+async function waitForReplicas({ master, before }: Baseline, loaded?: LoadedShard): Promise<Text[]> {
+  const replicas = loaded?.replicas ?? Number(before.get('connected_slaves') ?? 0);
+  const awaited = loaded?.synchronized ?? replicas;
+  const [reply] = await runIn(master, 0, [['WAIT', String(awaited), String(REPLICAS_MS)]]);
+  const confirmed = Math.min(Number(reply), awaited);
+  if (confirmed >= replicas) return [];
   return [
-    text(
-      'Only {0} of the {1} replicas of {2} have confirmed the data.',
-      Number(confirmed),
-      replicas,
-      master.name,
-    ),
+    text('Only {0} of the {1} replicas of {2} have confirmed the data.', confirmed, replicas, master.name),
   ];
 }
 

@@ -20,11 +20,13 @@ import { withLoaded } from './loaded-server';
 import { indexesOf } from './module-data';
 import { loadedModules } from './modules';
 import { type Overlap, removeOverlap } from './overlap';
+import { LOAD_FROM_BYTES } from './plan-loading';
 import { planRestore, type RestorePlan } from './plan-restore';
 import { type Replaced, replaceData } from './replace-data';
 import { librariesOf } from './restore-functions';
 import { roomProblems } from './restore-room';
 import { openTarget, type RestoreTarget } from './restore-target';
+import { type StagedShard, withStagedSnapshots } from './stage-snapshots';
 
 export interface Restored {
   readonly keys: number;
@@ -38,6 +40,7 @@ export interface Restored {
  * Replaces the data of a topology by a backup. The current data is backed up first, and restored on failure or
  * cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of their slot, so the
  * topology may have another shape than the one that was saved.
+ * @param loadFromBytes from this much data on, the masters load it as snapshots if they safely can
  * @throws LossRefused if not everything fits or can be carried over
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
@@ -46,10 +49,13 @@ export function restoreBackup(
   backup: Snapshots,
   topologyId: string,
   operation: OperationContext,
+  loadFromBytes = LOAD_FROM_BYTES,
 ): Promise<Restored> {
   return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes) => {
     await stopTrafficForRestore(plan.to, operation);
-    const replaced = await replaceSafely(monitor, backup.name, plan, operation);
+    const replaced = await withStagedSnapshots(monitor, plan, loadFromBytes, operation, (staged) =>
+      replaceSafely(monitor, backup.name, plan, staged, operation),
+    );
     const remarks = [...notes, ...replaced.remarks];
     // Imported files come without a number of keys.
     const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
@@ -181,6 +187,7 @@ async function replaceSafely(
   monitor: EngineMonitor,
   source: string,
   plan: RestorePlan,
+  staged: readonly StagedShard[],
   operation: OperationContext,
 ): Promise<Replaced> {
   const { topology, masters } = plan.to;
@@ -200,7 +207,7 @@ async function replaceSafely(
     );
   }
   const record = await beginRestore(engine, topology, { source, backup: before?.name, at: monitor.now() });
-  const replaced = await replaceData(monitor, plan, operation).catch(async (error: unknown) => {
+  const replaced = await replaceData(monitor, plan, operation, staged).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
     const { isComplete } = await undo(monitor, plan.to, before, operation, error).catch(

@@ -32,6 +32,17 @@ export const isSameCache = ({ savedLimit }: RestorePlan, { policy, limit, evicte
   policy !== 'noeviction' &&
   (savedLimit === undefined ? evictedKeys > 0 : savedLimit > 0 && limit >= savedLimit);
 
+/** A server that loads a snapshot ignores its maxmemory, and forks afterwards. */
+const SPARE_FACTOR = 1.5;
+
+/** Whether a shard can take this many bytes without coming near a limit. */
+export const hasRoomToSpare = async (
+  engine: Engine,
+  plan: RestorePlan,
+  master: Master,
+  bytes: number,
+): Promise<boolean> => (await roomCheck(engine, plan, master))(bytes * SPARE_FACTOR) === undefined;
+
 /** Replicas ignore maxmemory, but not the limits of their containers. */
 async function roomCheck(
   engine: Engine,

@@ -1,5 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { join } from 'node:path';
+import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { exec } from '../../../src/docker/exec';
 import { LABEL } from '../../../src/docker/labels';
@@ -14,6 +13,7 @@ import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { Bed, node, work } from '../create/bed';
 import { contents, everyKind, mastersOf, send } from './every-kind';
 import { heldContainers, savedVolumes } from './remains';
+import { restoreAndDie } from './restore-and-die';
 
 const bed = new Bed();
 afterAll(() => bed.dispose(), 60_000);
@@ -23,18 +23,6 @@ const cancelledAt = (begin: string) =>
   work((step, cancel) => {
     if (step.startsWith(begin)) cancel();
   });
-
-/** Restores in a process of its own and kills it when a step is reached. */
-function restoreAndDie(savedId: string, topologyId: string, atStep: string): Promise<void> {
-  const script = join(__dirname, 'restore-until-killed.ts');
-  const child = spawn(process.execPath, ['--import', 'tsx', script, savedId, topologyId], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  child.stdout.on('data', (data: Buffer) => {
-    if (String(data).includes(atStep)) child.kill('SIGKILL');
-  });
-  return new Promise((resolve) => child.on('exit', () => resolve()));
-}
 
 test('a cluster that is saved while a client writes has all shards at one moment', async () => {
   const topology = await bed.create(await bed.spec('cluster', 'valkey/valkey:9.1'));
@@ -70,6 +58,8 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   const topology = await bed.create(await bed.spec('replication', 'redis:8.0', { persistence: 'none' }));
   const at = node(topology, (n) => n === mastersOf(topology)[0]);
   await send(bed, topology, everyKind(3000));
+  // So that keys are copied; loaded-snapshots.test.ts interrupts the other way.
+  await bed.run(at, 'ACL', 'SETUSER', 'default', '-debug');
   const name = `${topology.name} first`;
 
   await expect(createBackup(bed.monitor, topology.id, name, cancelledAt('Copying'))).rejects.toThrow(

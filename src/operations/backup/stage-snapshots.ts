@@ -1,0 +1,106 @@
+import { type StagedFile, stageFile } from '../../docker/staged-file';
+import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
+import { text } from '../../domain/text';
+import { containerOf } from '../../domain/topology';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
+import { explained } from '../node-handle';
+import { settleAll } from '../wait';
+import { type DumpFile, dumpFileOf, written } from './consistent-save';
+import { type DataDigest, digestOf } from './data-digest';
+import { runIn, settingOf } from './keyspace';
+import { SAVED_SNAPSHOT } from './loaded-server';
+import { planLoading, type ShardLoad } from './plan-loading';
+import type { RestorePlan } from './plan-restore';
+
+/** A shard whose snapshot waits in its master's folder. */
+export interface StagedShard extends ShardLoad {
+  readonly file: StagedFile;
+  readonly dumpFile: DumpFile;
+  /** Whether its nodes go on compressing snapshots during the restore. */
+  readonly compresses: boolean;
+  /** The digest of the source, which is computed while the master loads, and its parameter. */
+  readonly expected: Promise<DataDigest>;
+  readonly soon: number;
+}
+
+/** Compression takes most of the time of a snapshot. It pays if the file is this many times smaller than the data. */
+const GOOD_COMPRESSION = 5;
+
+/** If a restore takes longer, and keys expire after that, they are compared one by one. In ms. */
+const SOON_MS = 3_600_000;
+
+/**
+ * Keeps snapshots ready on the masters while `act` runs. It gets none if keys have to be copied instead. Changes no data.
+ * @throws what `act` throws; Cancelled
+ */
+export async function withStagedSnapshots<T>(
+  monitor: EngineMonitor,
+  plan: RestorePlan,
+  leastBytes: number,
+  operation: OperationContext,
+  act: (shards: readonly StagedShard[]) => Promise<T>,
+): Promise<T> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([operation.signal, over.signal]);
+  const shards: StagedShard[] = [];
+  const release = (): void => {
+    over.abort();
+    for (const { file } of shards.splice(0)) file.release();
+  };
+  const copying = `${plan.to.topology.name}: copying keys instead of loading snapshots`;
+  try {
+    const loads = await planLoading(monitor, plan, leastBytes, signal);
+    if (typeof loads === 'string') monitor.log.info(`${copying}: ${loads}`);
+    else {
+      operation.step(text('Sending snapshots to the masters'));
+      await operation.proveLock?.();
+      await settleAll(loads.map(async (load) => shards.push(await stage(monitor, load, signal))));
+    }
+  } catch (error) {
+    release();
+    throwIfCancelled(operation.signal);
+    const isExpected = explained(text('Nothing was changed.'), error) instanceof Failure;
+    if (!isExpected || error instanceof LockLost) throw error;
+    monitor.log.warn(`${copying}: ${errorMessage(error)}`);
+    // This also fails the restore, before anything is deleted, if a temporary server was the cause.
+    await settleAll(
+      plan.from.map((source) => runIn(source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']])),
+    );
+  }
+  try {
+    return await act(shards);
+  } finally {
+    release();
+  }
+}
+
+/**
+ * A master gets what the temporary server saves, never the original. That may have no checksum, another history's
+ * replication id, or expired keys in a database that the master lacks, which would make it exit.
+ */
+async function stage(monitor: EngineMonitor, load: ShardLoad, signal: AbortSignal): Promise<StagedShard> {
+  const { source, master } = load;
+  const dumpFile = await dumpFileOf(master);
+  const compresses =
+    source.fileBytes * GOOD_COMPRESSION < source.bytes &&
+    (await settingOf(master, 'rdbcompression')) === 'yes';
+  // Digests depend on this setting too.
+  await runIn(source, 0, [['CONFIG', 'SET', 'rdbcompression', compresses ? 'yes' : 'no'], ['BGSAVE']]);
+  const soon = Date.now() + SOON_MS;
+  const expected = digestOf(source, soon, signal);
+  // Awaited by the check; this prevents an unhandled rejection until then.
+  expected.catch(() => {});
+  await written(source, signal);
+  const file = await stageFile(
+    await monitor.connect(),
+    { container: source.containerId, path: SAVED_SNAPSHOT },
+    {
+      container: containerOf(master.node).id,
+      path: `${dumpFile.folder}/${dumpFile.file}`,
+      stays: dumpFile.itsOwn,
+    },
+    signal,
+  );
+  return { ...load, file, dumpFile, compresses, expected, soon };
+}

@@ -1,0 +1,305 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { waitReady } from '../../../src/app/create';
+import { listBackups } from '../../../src/docker/volumes';
+import { type Backup, backupVolume } from '../../../src/domain/backup';
+import { Cancelled, Failure } from '../../../src/domain/failure';
+import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
+import { NEVER } from '../../../src/domain/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
+import type { Shape, Spec } from '../../../src/domain/spec';
+import { render } from '../../../src/domain/text';
+import { containerOf, observedRole } from '../../../src/domain/topology';
+import { createBackup } from '../../../src/operations/backup/create-backup';
+import { digestOf, digestsMatch } from '../../../src/operations/backup/data-digest';
+import { type Restored, restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { killNodes } from '../../../src/operations/lifecycle';
+import { ownConnection } from '../../../src/operations/node-handle';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { deleteBackupsOf } from '../../search/backups';
+import { AppBed } from '../create/app-bed';
+import { lookAt, node, work } from '../create/bed';
+import { contents, everyKind, loadFunctions, mastersOf, send } from './every-kind';
+import { restoreAndDie } from './restore-and-die';
+import { pathOf } from './restore-path';
+
+const bed = new AppBed();
+const SOON = { timeout: 60_000, interval: 50 };
+const LOADING = 'is loading its snapshot';
+
+const run = (at: NodeSnapshot, line: string): Promise<unknown> => bed.run(at, ...line.split(' '));
+const docker = (...args: string[]): string => String(execFileSync('docker', args));
+const filesOf = (at: NodeSnapshot): string => docker('exec', containerOf(at).id, 'ls', '/data');
+const cli = (at: NodeSnapshot, line: string): string =>
+  docker('exec', containerOf(at).id, 'redis-cli', '-p', String(at.port), ...line.split(' '));
+const isLoading = (at: NodeSnapshot): Promise<void> =>
+  vi.waitFor(async () => expect(await run(at, 'INFO persistence')).toMatch(/^loading:1/m), SOON);
+
+/** Acts once, before the operation goes on with a step. */
+function atStep(part: string, act: (cancel: () => void) => unknown): ReturnType<typeof work> {
+  let isDone = false;
+  return work((step, cancel) => {
+    if (isDone || !step.includes(part)) return;
+    isDone = true;
+    act(cancel);
+  });
+}
+
+async function create(shape: Shape, image: string, changes: Partial<Spec>): Promise<TopologySnapshot> {
+  const spec = await bed.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
+  const t = await bed.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
+  onTestFinished(async () => {
+    await deleteBackupsOf(bed.app, t);
+    await removeByLabel(await bed.engine(), t.id);
+  }, 60_000);
+  return t;
+}
+
+/** A topology with a backup of about 1,000 keys and 10 MB that does not compress, and with one other key since. */
+async function prepared(changes: Partial<Spec> = {}, shape: Shape = 'replication', image = 'redis:8.0') {
+  const t = await create(shape, image, changes);
+  const random = Array.from({ length: 1000 }, (_, i) => ['SET', `{b}${i}`, randomBytes(10_000)]);
+  await send(bed, t, [...everyKind(10), ...random]);
+  await loadFunctions(bed, t);
+  const saved = await contents(bed, t);
+  const backup = await createBackup(bed.monitor, t.id, t.name, work());
+  for (const master of mastersOf(t))
+    for (const line of ['FLUSHALL', 'FUNCTION FLUSH']) await run(master, line);
+  await send(bed, t, [['SET', 'previous', 'data']]);
+  return {
+    t,
+    backup,
+    keys: saved.size - 1,
+    master: bed.master(t.id),
+    replica: node(t, (n) => observedRole(n) === 'replica'),
+    restore: (operation = work()): Promise<Restored> => restoreBackup(bed.monitor, backup, t.id, operation),
+    // A failed toEqual would print megabytes.
+    isRestored: async (): Promise<boolean> =>
+      isDeepStrictEqual(await contents(bed, (await lookAt(bed.monitor, t.id)) ?? t), saved),
+    safetyBackups: async (): Promise<Backup[]> =>
+      (await listBackups(await bed.engine())).saved.filter(({ name }) => name.startsWith(`${t.name} before`)),
+  };
+}
+
+async function crashAndStart({ id, nodes }: TopologySnapshot): Promise<void> {
+  await killNodes(
+    bed.monitor,
+    nodes.map((n) => n.id),
+    work(),
+  );
+  await bed.startAll(id);
+  await waitReady(bed.app, bed.get(id), work());
+}
+
+describe('masters load snapshots', { timeout: 240_000 }, () => {
+  test.each<[string, Partial<Spec>]>([
+    ['redis:7.0', { persistence: 'aof', auth: 'password' }],
+    ['valkey/valkey:9.1', { persistence: 'rdb', auth: 'users', tls: true }],
+    ['redis:8', { persistence: 'none' }],
+  ])('%s, %j: the data is on all nodes, and outlasts a crash if it is persisted', async (image, changes) => {
+    const { t, master, keys, restore, isRestored, safetyBackups } = await prepared(
+      changes,
+      'replication',
+      image,
+    );
+    const operation = work();
+    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect(pathOf(operation)).toBe('snapshots');
+    for (const one of t.nodes) {
+      expect(await run(one, 'DBSIZE')).toBe(keys);
+      expect(await run(one, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'yes']);
+    }
+    expect(await isRestored()).toBe(true);
+    expect(await safetyBackups()).toEqual([]);
+    await crashAndStart(t);
+    if (changes.persistence === 'none') expect(await run(master, 'DBSIZE')).toBe(0);
+    else expect(await isRestored()).toBe(true);
+  });
+
+  test.each<[Shape, string, Partial<Spec>]>([
+    ['sentinel', 'redis:8.0', { downAfterMs: 5000 }],
+    ['cluster', 'redis:7.0', { nodeTimeoutMs: 5000 }],
+    ['cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 5000 }],
+  ])('%s of %s: a master that loads for twice the timeout is not replaced', async (shape, image, changes) => {
+    const { t, keys, restore, isRestored } = await prepared(changes, shape, image);
+    for (const master of mastersOf(t))
+      await run(master, 'CONFIG SET key-load-delay 10000 loading-process-events-interval-bytes 500000');
+    const operation = work();
+    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect(pathOf(operation)).toBe('snapshots');
+    expect(await isRestored()).toBe(true);
+    expect(mastersOf(bed.get(t.id)).map(({ id }) => id)).toEqual(mastersOf(t).map(({ id }) => id));
+    await bed.expectHealthy(t.id);
+  });
+
+  test('keys expire meanwhile, and have expired in a database that the target lacks', async () => {
+    const from = await create('replication', 'redis:8.0', { replicas: 0 });
+    const to = await create('replication', 'redis:8.0', { extraConfig: ['databases 2'] });
+    const script = `for i = 1, 6000 do redis.call('PSETEX', i, 20 * i, 'v') end
+      redis.call('SELECT', 9) redis.call('PSETEX', 'gone', 1, 'v')`;
+    cli(bed.master(from.id), 'DEBUG SET-ACTIVE-EXPIRE 0');
+    await bed.run(bed.master(from.id), 'EVAL', script, '0');
+    const backup = await createBackup(bed.monitor, from.id, from.name, work());
+    const operation = work();
+    const { keys, expired } = await restoreBackup(bed.monitor, backup, to.id, operation, 0);
+    expect([pathOf(operation), keys + expired]).toEqual(['snapshots', 6001]);
+  });
+});
+
+describe('keys are copied instead', { timeout: 240_000 }, () => {
+  test('if a command is forbidden, memory is short, or a replica could not log in again', async () => {
+    const { master, replica, keys, restore } = await prepared();
+    for (const [at, change, undo] of [
+      [master, 'ACL SETUSER default -bgrewriteaof', 'ACL SETUSER default +@all'],
+      [master, 'CONFIG SET maxmemory 37mb', 'CONFIG SET maxmemory 0'],
+      [replica, 'CONFIG SET masterauth outdated', 'CONFIG SET masterauth '],
+    ] as const) {
+      await run(at, change);
+      const operation = { ...work(), acceptLoss: change.includes('maxmemory') };
+      await restore(operation);
+      expect(pathOf(operation), change).toBe('keys');
+      await run(at, undo);
+    }
+    expect(await run(replica, 'DBSIZE')).toBe(keys);
+  });
+
+  test('if they belong to several masters', async () => {
+    const { backup, keys } = await prepared();
+    const { id } = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
+    const operation = work();
+    expect(await restoreBackup(bed.monitor, backup, id, operation)).toEqual({ keys, expired: 0 });
+    expect(pathOf(operation)).toBe('keys');
+  });
+});
+
+describe('the check', { timeout: 240_000 }, () => {
+  test('a digest changes with any name, value, expiry or database', async () => {
+    const master = bed.master((await create('replication', 'redis:8.0', { replicas: 0 })).id);
+    const server = { name: master.name, connection: ownConnection(bed.monitor, master) };
+    onTestFinished(() => server.connection.close());
+    const [long, soon] = ['x'.repeat(99), Date.now() + 3_600_000];
+    for (const [make, change] of [
+      ['SET k a', 'SET k b'],
+      ['SET k a', 'RENAME k l'],
+      ['SET k a', 'MOVE k 2'],
+      ['SET k a', 'EXPIRE k 9000'],
+      ['SET k a EX 600', 'DEL k'],
+      ['MSET k a l b', 'MSET k b l a'],
+      [`SET k a PXAT ${soon}`, `PEXPIREAT k ${soon + 1}`],
+      ['RPUSH k a b', 'LMOVE k k LEFT RIGHT'],
+      [`SADD k ${long} a`, 'SADD k b'],
+      [`HSET k a ${long} b 1`, `HSET k a 1 b ${long}`],
+      ['HSET k a 1', 'HEXPIRE k 9000 FIELDS 1 a'],
+      [`ZADD k 1 ${long}`, `ZADD k 2 ${long}`],
+      ['XADD k 1 a 1', 'XGROUP CREATE k readers 0'],
+    ] as const) {
+      for (const line of ['FLUSHALL', make]) await run(master, line);
+      const before = await digestOf(server, soon, NEVER);
+      const matches = async () =>
+        digestsMatch(before, await digestOf(server, soon, NEVER), Date.now() / 1000);
+      expect(await matches(), make).toBe(true);
+      await run(master, change);
+      expect(await matches(), change).toBe(false);
+    }
+  });
+
+  test('a missing key fails the restore, and a changed one keeps the safety backup', async () => {
+    const { t, master, restore, safetyBackups } = await prepared();
+    await expect(restore(atStep('Checking', () => cli(master, 'RENAME hash other')))).rejects.toThrow(
+      'missing: db0 "hash"',
+    );
+    for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
+
+    // The digest leaves out the value of such a hash.
+    for (const line of ['HSET fields a 1 b 1', 'HEXPIRE fields 9000 FIELDS 1 a']) await run(master, line);
+    const backup = await createBackup(bed.monitor, t.id, `${t.name} fields`, work());
+    const operation = atStep('Checking', () => cli(master, 'HSET fields b 2'));
+    const { remarks = [] } = await restoreBackup(bed.monitor, backup, t.id, operation, 0);
+    expect(pathOf(operation)).toBe('snapshots, compared by key');
+    expect(remarks.map((one) => render(one)).join()).toContain('1 key differs');
+    expect(await safetyBackups()).toHaveLength(1);
+  });
+});
+
+describe('interrupted loading', { timeout: 240_000 }, () => {
+  test('a cancellation at any step leaves the previous data on all nodes, and in their files', async () => {
+    const { t, master, restore, safetyBackups } = await prepared();
+    await run(master, 'CONFIG SET key-load-delay 2000');
+    for (const operation of [
+      ...['Sending', 'Deleting', 'Waiting for the nodes'].map((step) => atStep(step, (cancel) => cancel())),
+      atStep(LOADING, (cancel) => isLoading(master).then(cancel)),
+    ]) {
+      await expect(restore(operation)).rejects.toThrow(Cancelled);
+      for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
+      await expect.poll(() => filesOf(master), SOON).not.toContain('dump.rdb');
+    }
+    expect(await safetyBackups()).toEqual([]);
+    await crashAndStart(t);
+    expect(await run(master, 'KEYS *')).toEqual(['previous']);
+  });
+
+  test('if our process is killed, no file stays, the servers finish on their own, and a finding says so', async () => {
+    const { t, backup, master, replica, keys, isRestored, safetyBackups } = await prepared();
+    await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
+    await expect.poll(() => filesOf(master), SOON).not.toContain('staged');
+    expect(await run(master, 'KEYS *')).toEqual(['previous']);
+
+    await run(master, 'CONFIG SET key-load-delay 3000');
+    await restoreAndDie(backup.id, t.id, LOADING, () => isLoading(master));
+    await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
+    await crashAndStart(t);
+    expect(await isRestored()).toBe(true);
+    expect(evaluateNow(bed.get(t.id), Date.now()).map(({ rule }) => rule)).toContain('unfinished-restore');
+    for (const kept of await safetyBackups()) await restoreBackup(bed.monitor, kept, t.id, work());
+    expect(await run(master, 'KEYS *')).toEqual(['previous']);
+  });
+
+  test('if the master is killed, the failure names the backup with the previous data', async () => {
+    const { t, master, restore, safetyBackups } = await prepared();
+    await run(master, 'CONFIG SET key-load-delay 5000');
+    const operation = atStep(LOADING, () =>
+      isLoading(master).then(() => docker('kill', containerOf(master).id)),
+    );
+    const failure = await restore(operation).catch((error: unknown) => error);
+    const [kept] = await safetyBackups();
+    if (!kept) throw new Error('there is no safety backup');
+    expect(failure instanceof Failure && failure.next && render(failure.next)).toContain(kept.name);
+    await bed.startAll(t.id);
+    await waitReady(bed.app, bed.get(t.id), work());
+    await restoreBackup(bed.monitor, kept, t.id, work());
+    for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
+  });
+
+  test('a master that is demoted before it loads stays equal to its successor', async () => {
+    const { master, replica, restore, safetyBackups } = await prepared();
+    const operation = atStep(LOADING, () => {
+      cli(master, 'FAILOVER');
+      while (!cli(master, 'INFO replication').includes('no-failover'));
+    });
+    await expect(restore(operation)).rejects.toThrow('stopped being master');
+    expect(await run(master, 'DBSIZE')).toBe(await run(replica, 'DBSIZE'));
+    expect(await safetyBackups()).toHaveLength(1);
+  });
+
+  test('a frozen replica is reported, and gets the data when it continues', async () => {
+    const { replica, keys, restore } = await prepared();
+    const { id } = containerOf(replica);
+    const { remarks = [] } = await restore(atStep(LOADING, () => docker('pause', id))).finally(() =>
+      docker('unpause', id),
+    );
+    expect(remarks.map((one) => render(one)).join()).toContain('Only 0 of');
+    await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
+  });
+
+  test('if the temporary server is killed, the previous data stays or returns', async () => {
+    const { t, backup, restore } = await prepared();
+    const kill = () =>
+      docker('kill', docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim());
+    for (const step of ['Sending', LOADING]) {
+      await expect(restore(atStep(step, kill))).rejects.toThrow(Failure);
+      for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
+    }
+  });
+});

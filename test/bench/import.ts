@@ -1,23 +1,10 @@
 import type { BenchResult } from '../lab/bench-row';
-import { measure, RUNS, ratioRow } from './restore/measure';
+import type { Say } from '../lab/say';
+import { measure, memoryRow, timeRow } from './restore/measure';
 
-const VALUE_BYTES = 2000;
-const MOST_MB = 200;
-
-/** Whether an import takes time in proportion to its file, and little memory. */
-export async function run(): Promise<BenchResult> {
-  const small = await measure('import', 50_000, VALUE_BYTES);
-  const { totalMs, peakMb } = await measure('import', 500_000, VALUE_BYTES);
-  const rows = [
-    ratioRow('1 GB and 100 MB', totalMs, small.totalMs, 'ms', 12),
-    {
-      what: 'peak memory, 1 GB',
-      ours: peakMb,
-      unit: 'MB',
-      goal: `< ${MOST_MB}`,
-      met: peakMb < MOST_MB,
-      runs: RUNS,
-    },
-  ];
+/** Importing 1 GB in values of 2,000 bytes, against a script that starts a master on the file. */
+export async function run(say: Say): Promise<BenchResult> {
+  const results = await measure(['import'], { keys: 500_000, valueBytes: 2000 }, say);
+  const rows = results.flatMap((result) => [timeRow('1 GB', result, 2), memoryRow('1 GB', result)]);
   return { section: 'import', rows };
 }

@@ -1,15 +1,13 @@
 import type { BenchResult } from '../lab/bench-row';
-import { measure, ratioRow } from './restore/measure';
+import type { Say } from '../lab/say';
+import { measure, memoryRow, timeRow } from './restore/measure';
 
-const VALUE_BYTES = 100;
-
-/** What the check adds to a restore, and whether our memory grows with the number of keys. */
-export async function run(): Promise<BenchResult> {
-  const small = await measure('restore', 100_000, VALUE_BYTES);
-  const { totalMs, checkMs, peakMb } = await measure('restore', 1_000_000, VALUE_BYTES);
-  const rows = [
-    ratioRow('a million keys, with and without the check', totalMs, totalMs - checkMs, 'ms', 1.25),
-    ratioRow('peak memory, a million keys and 100,000', peakMb, small.peakMb, 'MB', 1.25),
-  ];
+/** Each way to bring in a million keys of 100 bytes, against a script that starts a master on the file. */
+export async function run(say: Say): Promise<BenchResult> {
+  const results = await measure(['seed', 'import', 'restore'], { keys: 1_000_000, valueBytes: 100 }, say);
+  const rows = results.flatMap((result) => [
+    timeRow('a million keys', result, result.way === 'seed' ? 1.25 : 2),
+    memoryRow('a million keys', result),
+  ]);
   return { section: 'restore', rows };
 }

@@ -1,17 +1,23 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { exportBackup } from '../../../src/app/backup';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
-import { Bed, node, work } from '../../engine/create/bed';
+import { removeByLabel } from '../../../src/operations/remove-topology';
+import { Bed, lookAt, node, work } from '../../engine/create/bed';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import { projectDir } from '../../lab/paths';
-import type { Measurement } from './measured';
+import { uniqueName } from '../../lab/run-record';
+import type { Say } from '../../lab/say';
+import type { Measurement, Task } from './measured';
 
-export const RUNS = 3;
+const execute = promisify(execFile);
+const RUNS = Number(process.env.DATA_BENCH_RUNS ?? 3);
+const IMAGE = 'redis:8.0';
+const MOST_MB = 200;
 
 /** Random values, so that a snapshot is as large as its data. ARGV: first key, last key, bytes. */
 const FILL = `
@@ -25,12 +31,18 @@ end`;
 
 const FILLED_AT_ONCE = 1000;
 
-/** The medians of putting data into an empty master with one replica, so without a safety backup. */
+/** Medians. */
+interface Result extends Pick<Measurement, 'totalMs' | 'peakMb'> {
+  readonly way: Task['way'];
+  readonly byHandMs: number;
+}
+
+/** Puts data into an empty master with one replica, so without a safety backup. The ways and the script take turns. */
 export async function measure(
-  how: 'restore' | 'import',
-  keys: number,
-  valueBytes: number,
-): Promise<Measurement> {
+  ways: readonly Task['way'][],
+  { keys, valueBytes }: { readonly keys: number; readonly valueBytes: number },
+  say: Say,
+): Promise<Result[]> {
   const bed = new Bed();
   // Inside the project, where the bundle finds its packages. With tsx, its compiler would count as our memory.
   const folder = mkdtempSync(join(projectDir, 'test', 'bench', '.restore-'));
@@ -44,7 +56,10 @@ export async function measure(
       platform: 'node',
       packages: 'external',
     });
-    const topology = await bed.create(await bed.spec('replication', 'redis:8.0', { replicas: 1 }));
+    const newSpec = () => bed.spec('replication', IMAGE, { replicas: 1 });
+    const topology = await bed.create(
+      await bed.spec('replication', IMAGE, { replicas: 0, persistence: 'none' }),
+    );
     const master = await bed.monitor.connectionTo(node(topology, ({ index }) => index === 0).id);
     for (let done = 0; done < keys; done += FILLED_AT_ONCE)
       await master.run(
@@ -53,20 +68,36 @@ export async function measure(
       );
     const backup = await createBackup(bed.monitor, topology.id, topology.name, work());
     backupId = backup.id;
-    if (how === 'import') await exportBackup(bed.monitor, backup, folder, work());
-    const runs: Measurement[] = [];
-    while (runs.length < RUNS) {
-      await master.run(['FLUSHALL', 'SYNC'], 60_000);
-      const { stdout } = await promisify(execFile)(process.execPath, [
-        outfile,
-        topology.id,
-        how === 'import' ? folder : backupId,
-      ]);
-      if ((await master.run(['DBSIZE'])) !== keys) throw new Error('keys are missing');
-      runs.push(JSON.parse(stdout) as Measurement);
+    const { files } = await exportBackup(bed.monitor, backup, folder, work());
+    const file = resolve(folder, files[0] ?? '');
+    // The script's server runs as another user.
+    chmodSync(file, 0o644);
+    await master.run(['FLUSHALL', 'SYNC'], 60_000);
+
+    const runs: (Measurement & Pick<Task, 'way'>)[] = [];
+    const theirs: number[] = [];
+    while (theirs.length < RUNS) {
+      for (const way of ways) {
+        const spec = await newSpec();
+        const topologyId = way === 'seed' ? topology.id : (await bed.create(spec)).id;
+        const task: Task = { way, spec, topologyId, backup, file };
+        const { stdout } = await execute(process.execPath, [outfile, JSON.stringify(task)]);
+        const run: Measurement = JSON.parse(stdout);
+        bed.adopt(run.id);
+        say([`${way}: ${Math.round(run.totalMs)} ms`, ...run.steps].join('\n  '));
+        await lookAt(bed.monitor, run.id);
+        for (const one of bed.get(run.id).nodes)
+          if ((await bed.run(one, 'DBSIZE')) !== keys) throw new Error(`keys are missing on ${one.name}`);
+        await removeByLabel(await bed.engine(), run.id);
+        runs.push({ ...run, way });
+      }
+      theirs.push(await byHand(file, keys));
     }
-    const middle = (field: keyof Measurement): number => median(runs.map((run) => run[field]));
-    return { totalMs: middle('totalMs'), checkMs: middle('checkMs'), peakMb: middle('peakMb') };
+    return ways.map((way) => {
+      const middle = (field: 'totalMs' | 'peakMb'): number =>
+        median(runs.filter((run) => run.way === way).map((run) => run[field]));
+      return { way, totalMs: middle('totalMs'), peakMb: middle('peakMb'), byHandMs: median(theirs) };
+    });
   } finally {
     rmSync(folder, { recursive: true });
     await deleteBackup(await bed.engine(), backupId);
@@ -74,19 +105,37 @@ export async function measure(
   }
 }
 
-export const ratioRow = (
-  what: string,
-  ours: number,
-  theirs: number,
-  unit: string,
-  most: number,
-): BenchRow => ({
-  what,
-  ours,
-  theirs,
-  unit,
-  ratio: ours / theirs,
+/** @returns the ms until the script's replica has all keys */
+async function byHand(file: string, keys: number): Promise<number> {
+  const name = uniqueName('byhand-data');
+  try {
+    const start = performance.now();
+    await execute('bash', [join(__dirname, 'by-hand.sh'), name, IMAGE, file, String(keys)], {
+      timeout: 600_000,
+    });
+    return performance.now() - start;
+  } finally {
+    await execute('docker', ['rm', '-f', '-v', `${name}-master`, `${name}-replica`]);
+    await execute('docker', ['network', 'rm', name]);
+  }
+}
+
+export const timeRow = (data: string, { way, totalMs, byHandMs }: Result, most: number): BenchRow => ({
+  what: `${way}, ${data}`,
+  ours: totalMs,
+  theirs: byHandMs,
+  unit: 'ms',
+  ratio: totalMs / byHandMs,
   goal: `ratio <= ${most}`,
-  met: ours / theirs <= most,
+  met: totalMs / byHandMs <= most,
+  runs: RUNS,
+});
+
+export const memoryRow = (data: string, { way, peakMb }: Result): BenchRow => ({
+  what: `${way}, ${data}: peak memory`,
+  ours: peakMb,
+  unit: 'MB',
+  goal: `< ${MOST_MB}`,
+  met: peakMb < MOST_MB,
   runs: RUNS,
 });

@@ -1,48 +1,63 @@
-/** Restores or imports once, in a process of its own so that its peak memory says something, and prints a Measurement. */
+/** Brings data in once, in a process of its own so that its peak memory says something, and prints a Measurement. */
 
 import { importData, restoreBackup } from '../../../src/app/backup';
+import { createTopology } from '../../../src/app/create';
+import { prepareSeed } from '../../../src/app/seed';
+import { queryTopology } from '../../../src/app/topologies';
 import { createApplication } from '../../../src/cli/application';
-import { listBackups } from '../../../src/docker/volumes';
+import type { Backup } from '../../../src/domain/backup';
 import { silentLog } from '../../../src/domain/log';
 import { NEVER, type OperationContext } from '../../../src/domain/operation-context';
+import type { Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 
-export interface Measurement {
-  readonly totalMs: number;
-  /** From the start of the check to the end, so with the cleanup. */
-  readonly checkMs: number;
-  readonly peakMb: number;
+export interface Task {
+  /** A seed creates a topology from `spec`; the others replace the data of `topologyId`. */
+  readonly way: 'seed' | 'import' | 'restore';
+  readonly spec: Spec;
+  readonly topologyId: string;
+  readonly backup: Backup;
+  readonly file: string;
 }
 
-async function main(topologyId: string, backupIdOrPath: string): Promise<void> {
+export interface Measurement {
+  /** The topology that has the data. */
+  readonly id: string;
+  readonly totalMs: number;
+  readonly peakMb: number;
+  /** When each step began. */
+  readonly steps: readonly string[];
+}
+
+async function main({ way, spec, topologyId, backup, file }: Task): Promise<void> {
   const app = createApplication({}, silentLog);
   await app.monitor.relist();
-  const topology = await app.monitor.askAll(topologyId);
-  if (!topology) throw new Error(`no topology ${topologyId}`);
-  const backup = (await listBackups(await app.monitor.connect())).saved.find(
-    ({ id }) => id === backupIdOrPath,
-  );
-  let checkStart = Number.NaN;
+  const topology = await queryTopology(app, topologyId);
+  // On Linux, the peak that the system reports starts at the size of the parent process.
+  let peakMb = 0;
+  setInterval(() => {
+    peakMb = Math.max(peakMb, process.memoryUsage.rss() / 2 ** 20);
+  }, 10).unref();
+  const start = performance.now();
+  const steps = new Map<string, string>();
   const operation: OperationContext = {
     signal: NEVER,
     step(what) {
-      if (render(what).startsWith('Checking keys')) checkStart ||= performance.now();
+      const [name = ''] = render(what).split(':');
+      if (!steps.has(name))
+        steps.set(name, `${Math.round(performance.now() - start)} ms, ${Math.round(peakMb)} MB: ${name}`);
     },
   };
-  // On Linux, the peak that the system reports starts at the size of the parent process.
-  let peak = 0;
-  setInterval(() => {
-    peak = Math.max(peak, process.memoryUsage.rss());
-  }, 10).unref();
-  const start = performance.now();
-  await (backup
-    ? restoreBackup(app, backup, topology, operation)
-    : importData(app, [backupIdOrPath], topology, operation));
-  const end = performance.now();
+  let id = topologyId;
+  if (way === 'restore') await restoreBackup(app, backup, topology, operation);
+  else if (way === 'import') await importData(app, [file], topology, operation);
+  else {
+    const loadData = await prepareSeed(app, { paths: [file] });
+    id = await createTopology(app, spec, undefined, operation, undefined, { loadData });
+  }
+  const result: Measurement = { id, totalMs: performance.now() - start, peakMb, steps: [...steps.values()] };
   await app.close();
-  if (Number.isNaN(checkStart)) throw new Error('nothing was checked');
-  const result: Measurement = { totalMs: end - start, checkMs: end - checkStart, peakMb: peak / 1024 / 1024 };
   process.stdout.write(JSON.stringify(result));
 }
 
-void main(process.argv[2] ?? '', process.argv[3] ?? '');
+void main(JSON.parse(process.argv[2] ?? ''));

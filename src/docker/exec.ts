@@ -117,6 +117,11 @@ class ExecStream extends SocketLike {
     });
   }
 
+  /** The end of the program's standard error. */
+  get stderr(): string {
+    return this.words;
+  }
+
   private accept(source: Source, piece: Buffer): void {
     if (source === 'stderr') {
       this.words = (this.words + piece.toString()).slice(-WORDS_KEPT);

@@ -54,10 +54,12 @@ export async function loadSnapshot(
     const checking = check(shard, compared, operation.signal).finally(() =>
       operation.step(text('Waiting for the nodes to store the data')),
     );
-    await settleAll<unknown>([checking, following]);
-    await rewritten(master, operation.signal);
+    await Promise.allSettled([checking, following]);
+    // Also after a failure or cancellation: the synchronization has left a snapshot of the new data.
     await operation.proveLock?.();
     await tidy(await monitor.connect(), containerOf(master.node).id, master, dumpFile, monitor.log);
+    await Promise.all([checking, following]);
+    await rewritten(master, operation.signal);
     historyOf(master, await infoOf(master, 'replication'), history);
     // Keys are quicker to compare one by one if both sides compress them alike.
     await runIn(shard.source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']]);

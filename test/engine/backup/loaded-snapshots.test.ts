@@ -153,7 +153,7 @@ describe('keys are copied instead', { timeout: 240_000 }, () => {
     const { master, replica, keys, restore } = await prepared();
     for (const [at, change, undo] of [
       [master, 'ACL SETUSER default -bgrewriteaof', 'ACL SETUSER default +@all'],
-      [master, 'CONFIG SET maxmemory 37mb', 'CONFIG SET maxmemory 0'],
+      [master, 'CONFIG SET maxmemory 32mb', 'CONFIG SET maxmemory 0'],
       [replica, 'CONFIG SET masterauth outdated', 'CONFIG SET masterauth '],
     ] as const) {
       await run(at, change);

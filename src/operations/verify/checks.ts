@@ -98,7 +98,12 @@ export async function proveCluster(
       },
     ),
   ]);
-  const views = await readViews(nodes, new Transcript(), CLUSTER_NODES);
+  let views: readonly Viewed[] = [];
+  const asked = await checkUntil(text('All running nodes respond'), 0, signal, async (transcript) => {
+    views = await readViews(nodes, transcript, CLUSTER_NODES);
+    return { passed: true, evidence: [] };
+  });
+  if (asked.outcome === 'failed') return [...whole, asked];
   return [...whole, ...(await proveShards(views, patienceMs, signal, writes))];
 }
 
@@ -216,8 +221,14 @@ export async function proveWrite(
     },
   );
   if (!written) return check;
-  await master.connection.run(['DEL', key]);
-  return { ...check, exchanges: [written, ...(check.exchanges ?? [])] };
+  const exchanges = [written, ...(check.exchanges ?? [])];
+  return master.connection.run(['DEL', key]).then(
+    () => ({ ...check, exchanges }),
+    (error: unknown) => {
+      const evidence = [...check.evidence, `DEL on ${master.name}: ${errorMessage(error)}`];
+      return { ...check, outcome: 'failed', evidence, exchanges };
+    },
+  );
 }
 
 function readWhere({ name }: NodeHandle, replicas: number): Text {

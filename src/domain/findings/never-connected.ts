@@ -95,6 +95,7 @@ const isOwnContainer = (
   (isLoopback(host) || host === 'localhost' || host === '0.0.0.0') &&
   // The built-in engine gives every container a loopback address.
   host !== master?.container?.ip &&
+  host !== container?.ip &&
   container?.networkName !== 'host' &&
   container?.id !== master?.container?.id;
 

@@ -42,6 +42,8 @@ describe.each([
       ...{ engine, topology, node, log: silentLog, entrance: undefined },
       onData: (data) => {
         shown += data;
+        // As a terminal does when redis-cli has started before it knew its width.
+        if (data.includes('\x1b[6n')) setImmediate(() => session.handleInput('\x1b[1;100R'));
       },
       onEnd: (code) => {
         exitCode = code;

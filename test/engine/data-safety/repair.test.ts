@@ -59,6 +59,7 @@ test('the plan says so if a replica has more keys than the master it will copy',
   );
   expect(plan.givesUp.map((sentence) => render(sentence))).toEqual([
     `${replica.name} discards its data (keys: 100) and copies that of ${master.name} (keys: 3)`,
+    `The data of ${replica.name} is compared first, and backed up if any of it would be lost`,
   ]);
 });
 

@@ -206,8 +206,13 @@ test.concurrent.for(ROWS.map((row) => [titleOf(row), row] as const))(
         if (ended instanceof Error) expect(ended).toBeInstanceOf(Failure);
       }
 
+      if (what === 'is restored from a backup') {
+        // Only another restore ends this finding, and that needs running nodes.
+        const meanwhile = new Set([...usual, 'unfinished-restore']);
+        expect(await recover(window, id, meanwhile, Math.random, () => {}), course).toBeUndefined();
+        await putBack(window, bed.get(id));
+      }
       expect(await recover(window, id, usual, Math.random, () => {}), course).toBeUndefined();
-      if (what === 'is restored from a backup') await putBack(window, bed.get(id));
       await writers.rest();
       const promised = killsMaster(row) ? heldBy(writers) : writers.written.keys();
       expect(await writers.missing(promised), course).toEqual([]);

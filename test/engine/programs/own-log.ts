@@ -89,7 +89,16 @@ export class LoggingProgram {
     const units = [...new Set([...this.#accepted, ...done.map(({ unit }) => unit)])];
     const areKept = await Promise.all(units.map(isKept));
     const lost = new Set(units.filter((_, i) => !areKept[i]));
-    const kept = done.filter(({ unit }) => !lost.has(unit)).map(({ at }) => at);
+    // A job from before the fault is kept, but its completion on a replaced master is not: it is done again, or not yet.
+    const doneAt = new Map(done.map(({ unit, at }) => [unit, at]));
+    const kept: number[] = [];
+    for (const [unit, at] of doneAt)
+      if (
+        !lost.has(unit) &&
+        (work !== 'queue' || (await data.hexists(`${name}:{b}:job-${unit}`, 'finishedOn')))
+      )
+        kept.push(at);
+    kept.sort((a, b) => a - b);
     const moments = [from, ...kept.filter((at) => at > from), to];
     const waits = moments.slice(1).map((at, i) => at - (moments[i] ?? at));
     const dead = (waits.at(-1) ?? 0) > DEAD_MS;

@@ -56,8 +56,8 @@ test('certificates that end, or are for other addresses, are found and renewed: 
   await spoil(first);
 
   const found = (await mender.wrong(id)).filter((f) => f.rule.endsWith('-certificate'));
-  expect(found.map((f) => f.rule)).toEqual(['ending-certificate', 'foreign-certificate']);
-  const [ending] = found;
+  expect(found.map((f) => f.rule)).toEqual(['foreign-certificate', 'ending-certificate']);
+  const [, ending] = found;
   if (ending?.remedy.kind !== 'action') throw new Error('no remedy');
   const before = await Promise.all(nodes.map(shown));
   const said = await mender.mend(id, ending.remedy.repair);

@@ -1,4 +1,4 @@
-/** Decides whether the masters can load the data as snapshots, which is several times faster than copying keys. */
+/** Decides whether the masters can load the data as snapshots instead of receiving each key. */
 
 import { createHash } from 'node:crypto';
 import { exec } from '../../docker/exec';

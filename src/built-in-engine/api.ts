@@ -60,7 +60,7 @@ function containerRoutes({ containers, networks }: Parts): Route[] {
     );
   return [
     route('GET', '/containers/json', 200, ({ query }) => {
-      const { label = [], name = [], status = [], id = [] } = filtersIn(query);
+      const { label = [], name = [], status = [], id = [], volume = [] } = filtersIn(query);
       const all = /^(1|true)$/i.test(query.get('all') ?? '') || status.length > 0;
       return containers
         .list()
@@ -69,7 +69,8 @@ function containerRoutes({ containers, networks }: Parts): Route[] {
         .filter(({ record }) => name.every((part) => `/${record.name}`.includes(part)))
         .filter((one) => id.every((start) => one.id.startsWith(start)))
         .sort((a, b) => b.record.createdAt - a.record.createdAt)
-        .map((container) => listedContainer(container, networks.list()));
+        .map((container) => listedContainer(container, networks.list()))
+        .filter(({ Mounts }) => volume.length === 0 || Mounts.some(({ Name }) => volume.includes(Name)));
     }),
     route('POST', '/containers/create', 201, async ({ query, body }) => {
       const wish = await readJson<ContainerCreateOptions>(body);

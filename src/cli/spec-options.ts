@@ -66,10 +66,10 @@ export const withSpecOptions = (command: Command): Command =>
     .option('--sentinels <n>', 'sentinels (default: 3)', whole)
     .option('--master-name <name>', 'the sentinels’ name for the master (default: that of the topology)')
     .addOption(
-      new Option('--clients <location>', 'where the clients of sentinels or a cluster run').choices([
-        'host',
-        'containers',
-      ]),
+      new Option(
+        '--clients <location>',
+        'where the clients of sentinels or a cluster run (default for a cluster on one machine, without a file: host)',
+      ).choices(['host', 'containers']),
     )
     .option('--port <port>', 'first port of the data nodes', whole)
     .addOption(

@@ -52,7 +52,7 @@ journey('kill a master under Sentinel while a program writes, and read what it f
 
   // It can be read again at any time.
   await dashboard.inReport('Back to the dashboard').click();
-  const outcome = dashboard.happened(`${master.name} was killed. node-redis-unhandled did not come back.`);
+  const outcome = dashboard.happened(`${master.name} was killed. node-redis-unhandled did not come back`);
   await outcome.waitFor();
   await dashboard.program('node-redis-unhandled', 'not seen since').waitFor();
   await dashboard.program('ioredis', topology.name).waitFor();

@@ -249,12 +249,12 @@ function severityWord(severity: Severity): string {
 /** About three lines of the rail, in Latin letters. */
 const FOLDED = 110;
 
-/** The first sentence of a long text, or else its beginning. */
+/** The sentences of a long text that fit, or else its beginning. A drill's verdict is its second. */
 function folded(words: string): string {
   const most = /\p{sc=Han}/u.test(words) ? Math.round(FOLDED * 0.7) : FOLDED;
   if (words.length <= most * 1.3) return words;
   const start = words.slice(0, most);
-  return `${/^.{20,}?(?=[.;] |[。；])/.exec(start)?.[0] ?? start.replace(/ \S{0,20}$/, '')}…`;
+  return `${/^.{20,}(?=[.;] |[。；])/.exec(start)?.[0] ?? start.replace(/ \S{0,20}$/, '')}…`;
 }
 
 /** An entry. It expands to show the rest of a long text, and its steps with times relative to their cause. */

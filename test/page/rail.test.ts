@@ -359,7 +359,7 @@ test('an error can be closed, and outlasts neither the next success nor two minu
     expect(await o.page.locator('.running').textContent()).toBe('');
   }
   await rail(o)
-    .getByRole('button', { name: /all nodes…$/ })
+    .getByRole('button', { name: /all nodes(\. Details follow){4}…$/ })
     .click();
   expect(await o.page.locator('.entry').textContent()).toContain(what.key);
   await o.close();

@@ -78,9 +78,9 @@ test('an image is fetched from a registry, each layer over the ones below it', a
   const fractions: (number | undefined)[] = [];
   await pullImage(lab.engine, reference, { onProgress: (fraction) => fractions.push(fraction) });
   expect(fractions.at(-1)).toBe(1);
-  expect(await inspectImage(lab.engine, reference)).toMatchObject({
-    cmd: ['true'],
-    labels: { made: 'here' },
+  expect((await inspectImage(lab.engine, reference)).cmd).toEqual(['true']);
+  expect((await lab.engine.docker.getImage(reference).inspect()).Config.Labels).toMatchObject({
+    made: 'here',
   });
 
   const id = await lab.container('pulled', ['true'], { image: reference });

@@ -177,10 +177,9 @@ export class ProgramObserver {
     return [...times].sort(([, a], [, b]) => b - a).map(([node]) => node);
   }
 
-  /** The programs that used a master before an event (ms since 1970), and have not moved to another node yet. */
-  stranded(at: number, node: string): ProgramIdentity[] {
-    const period = this.#period(at);
-    return strandedPrograms(this.#log.records, period, { node, until: period.until }).map(
+  /** The programs that used a master before an event (ms since 1970), and had not moved to another node by `until`. */
+  stranded(at: number, node: string, until: number): ProgramIdentity[] {
+    return strandedPrograms(this.#log.records, this.#period(at), { node, until }).map(
       ({ program }) => program,
     );
   }

@@ -25,6 +25,12 @@ export interface DroppedWrites {
 /** By then, a server has worked off and closed any connection that its client had closed before. ms */
 export const STAYED_MS = 200;
 
+/**
+ * How long a program may still read the replies of a master that it has left. ioredis closes only its own direction at
+ * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection. ms
+ */
+export const LINGER_MS = 2500;
+
 /** By then, a server that continues has executed all that was waiting for it. ms */
 const BACKLOG_MS = 1000;
 

@@ -1,5 +1,5 @@
 import { SUBSCRIPTION } from './connection-work';
-import type { DroppedWrites } from './dropped-writes';
+import { type DroppedWrites, LINGER_MS } from './dropped-writes';
 import { JOINED_MS } from './look';
 import { NOTICED_MS, type ProgramImpact, programVerdict, type Refusal, wasObserved } from './program-impact';
 import { type ProgramRecord, programKey, type RefusedSpan, type Span } from './program-log';
@@ -266,7 +266,7 @@ function rateBefore({ served, usualRates }: ProgramRecord, at: number): number |
   return Math.round(rate * 10) / 10;
 }
 
-/** A program that had moved on before the old master answered was no longer waiting for it, unless it stayed connected. */
+/** A program that had moved on well before the old master answered was no longer waiting for it, unless it stayed connected. */
 function lossOf(
   record: ProgramRecord,
   dropped: readonly DroppedWrites[],
@@ -276,9 +276,10 @@ function lossOf(
   const lanes = lanesOf(record, period).filter(({ part }) => part !== SUBSCRIPTION);
   for (const { node, at, writes, acknowledgment } of dropped) {
     const own = lanes.filter(({ covers }) => covers(node));
-    const hadMoved = own.length > 0 && own.every((lane) => hasMoved(lane, period, { node, until: at }));
-    if (acknowledgment === 'received' || (acknowledgment === 'likely' && !hadMoved)) lost += writes;
-    else if (acknowledgment === 'unknown' || !hadMoved) possibly += writes;
+    const movedBy = (until: number): boolean =>
+      own.length > 0 && own.every((lane) => hasMoved(lane, period, { node, until }));
+    if (acknowledgment === 'received' || (acknowledgment === 'likely' && !movedBy(at))) lost += writes;
+    else if (acknowledgment === 'unknown' || !movedBy(at - LINGER_MS)) possibly += writes;
     // A server needs a moment for a long backlog, so that alone does not show that a connection was left behind.
     else if (acknowledgment === 'likely' && own.some((lane) => missing(lane, { ...period, until: at }) > 0))
       possibly += writes;

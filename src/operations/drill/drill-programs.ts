@@ -3,6 +3,7 @@ import { disconnects, type Fault } from '../../domain/drill/faults';
 import { USUAL_HOLD_MS } from '../../domain/drill/hold';
 import type { DrillPlan } from '../../domain/drill/plan-drill';
 import type { OperationContext } from '../../domain/operation-context';
+import { LINGER_MS } from '../../domain/programs/dropped-writes';
 import { type ProgramImpact, programName, wasObserved } from '../../domain/programs/program-impact';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
@@ -55,12 +56,18 @@ export class DrillPrograms {
    * @returns for whom the fault has to go on; undefined if it can end
    */
   awaited(at: number, heldMs: number): Text | undefined {
-    const stranded = this.#masters.flatMap(({ name }) => this.#observer.stranded(at, name));
-    const names = joinTexts([...new Set(stranded)].map(programName), ', ');
-    this.#wereHeld = !names || heldMs >= this.#plan.holdMs;
-    return names && !this.#wereHeld
-      ? text('Waiting for your programs to move to the new master: {0}', names)
-      : undefined;
+    const { holdMs, fault } = this.#plan;
+    const strandedAt = (moment: number) =>
+      this.#masters.flatMap(({ name }) => this.#observer.stranded(at, name, moment));
+    const stranded = strandedAt(Date.now());
+    this.#wereHeld = stranded.length === 0 || heldMs >= holdMs;
+    // If the master continued now, nobody could tell whether those that have just left still get its replies.
+    const leaving =
+      SILENCING.includes(fault) && holdMs > 0 && heldMs < holdMs + LINGER_MS
+        ? strandedAt(Date.now() - LINGER_MS).filter((program) => !stranded.includes(program))
+        : [];
+    const names = joinTexts([...new Set(this.#wereHeld ? leaving : stranded)].map(programName), ', ');
+    return names ? text('Waiting for your programs to move to the new master: {0}', names) : undefined;
   }
 
   beforeUndoing(): void {

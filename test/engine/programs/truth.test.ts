@@ -18,6 +18,8 @@ const PROGRAMS: readonly Recipe[] = [
   { name: 'redis-py', library: 'redis-py' },
 ];
 
+const CAREFUL: Recipe = { name: 'careful', library: 'ioredis', cure: ['slotsRefreshInterval: 500'] };
+
 const WAIT_TOLERANCE_MS = 1500;
 
 function expectTruth(all: readonly Compared[]): void {
@@ -50,15 +52,21 @@ function expectTruth(all: readonly Compared[]): void {
 
 test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', CORE, async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
-  const careful: Recipe = { name: 'careful', library: 'ioredis', cure: ['slotsRefreshInterval: 500'] };
   const some = PROGRAMS.filter(({ name }) => name === 'ioredis' || name === 'script');
-  const all = await drillWith(t.name, 'freeze', 3, [...some, careful]);
+  const all = await drillWith(t.name, 'freeze', 3, [...some, CAREFUL]);
   expectTruth(all);
   expect(all.map(({ truth }) => [truth.lost > 0, truth.dead, truth.fine])).toEqual([
     [true, false, false],
     [expect.any(Boolean), true, false],
     [false, false, true],
   ]);
+});
+
+test('a frozen master continues only when a program that left it no longer reads its replies', async () => {
+  const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
+  const all = await drillWith(t.name, 'freeze', 20, [CAREFUL]);
+  expectTruth(all);
+  expect(all.map(({ truth }) => truth.lost)).toEqual([0]);
 });
 
 for (const [shape, fault, image] of [

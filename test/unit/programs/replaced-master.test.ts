@@ -106,6 +106,18 @@ describe('a master that continues after it was replaced', () => {
     expect([api?.lostWrites, api?.possiblyLostWrites]).toEqual([lost, possibly]);
   });
 
+  test.each(['likely', 'unlikely'] as const)(
+    'acknowledgment %s: a program that moved two seconds before may have read the replies',
+    (acknowledgment) => {
+      const log = failover([{}], [], (ms) => (ms >= 3000 ? [{ id: '2' }] : []));
+      const dropped = [
+        { program: identityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+      ];
+      const all = impactsOf(log, {}, { dropped });
+      expect(all.map((one) => [programVerdict(one), one.possiblyLostWrites])).toEqual([['unknown', 9]]);
+    },
+  );
+
   test('if it lost writes that nobody saw, those of its programs are unknown', () => {
     const all = impactsOf(
       failover([{}], [], () => [{ id: '2' }]),

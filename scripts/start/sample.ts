@@ -7,7 +7,8 @@ import type { TopologySnapshot } from '../../src/domain/snapshot';
 import { defaultSpec } from '../../src/domain/spec';
 import { containerOf, observedRole } from '../../src/domain/topology';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
-import { choosePorts, createTopology } from '../../src/operations/create/create-topology';
+import { choosePorts } from '../../src/operations/create/choose-ports';
+import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/remove-topology';
 import type { Say } from '../../test/lab/say';
 

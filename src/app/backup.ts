@@ -9,6 +9,7 @@ import { createBackup as create, deleteBackup } from '../operations/backup/creat
 import { appendOnlyBeside, findData, namesOf } from '../operations/backup/data-sources';
 import { exportBackup as exportFiles } from '../operations/backup/export-backup';
 import { importData as importFiles } from '../operations/backup/import-data';
+import { loadSeed } from '../operations/backup/load-seed';
 import {
   restoreAnew as makeAnew,
   type Restored,
@@ -99,6 +100,7 @@ function report({ timeline }: Application, id: string, summary: Text, { remarks 
 /**
  * Replaces a topology's data with that of files on this machine.
  * @param paths snapshots, append-only files, or folders with them
+ * @param isExpendable whether the topology is new, and is created again after a StartOver
  * @returns what was imported, in a sentence
  * @throws Failure, Cancelled
  */
@@ -107,11 +109,18 @@ export async function importData(
   paths: readonly string[],
   topology: TopologySnapshot,
   operation: OperationContext,
+  isExpendable = false,
 ): Promise<Text> {
   const data = await findData(paths);
   const doing = text('Importing data into {0}', topology.name);
-  const imported = await runOperation(app, topology, { doing }, operation, (own) =>
-    importFiles(app.monitor, data, topology.id, own),
+  const imported = await runOperation(
+    app,
+    topology,
+    { doing },
+    operation,
+    async (own) =>
+      (isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||
+      importFiles(app.monitor, data, topology.id, own),
   );
   const [names, keys] = [namesOf(data.sources), formatCount(imported.keys)];
   const what =

@@ -10,12 +10,8 @@ import { describeSize, sizeOf, specWarnings, summaryParts } from '../domain/spec
 import { type Text, text } from '../domain/text';
 import { ofName } from '../monitor/known-topologies';
 import { bringUp as bring, finishTopology as finish, waitReady as wait } from '../operations/create/bring-up';
-import {
-  choosePorts,
-  createTopology as create,
-  type LoadData,
-  newUsers,
-} from '../operations/create/create-topology';
+import { choosePorts } from '../operations/create/choose-ports';
+import { createTopology as create, type LoadData, newUsers } from '../operations/create/create-topology';
 import { needPromotionFirst } from '../operations/failover/keep-newest-copy';
 import { PartlyRemoved, removeTopology as remove } from '../operations/remove-topology';
 import type { Application } from './application';

@@ -13,7 +13,7 @@ import { text } from '../domain/text';
 import { containerOf } from '../domain/topology';
 import { freeName } from '../domain/validate-spec';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { freePortsFor, highestPort } from '../operations/create/create-topology';
+import { freePortsFor, highestPort } from '../operations/create/choose-ports';
 import { serverStartOf, serverVersionOf } from '../operations/create/inspect-image';
 import { newAuthority } from '../operations/tls/authority';
 

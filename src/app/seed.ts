@@ -3,7 +3,7 @@ import { Failure } from '../domain/failure';
 import { LossRefused } from '../domain/loss';
 import { type Text, text } from '../domain/text';
 import { normalizeFields } from '../domain/topology-fields';
-import type { LoadData } from '../operations/create/create-topology';
+import { type LoadData, StartOver } from '../operations/create/create-topology';
 import type { Application } from './application';
 import { queryTopology } from './topologies';
 
@@ -39,14 +39,22 @@ export async function prepareSeed(app: Application, seed: Seed | undefined): Pro
   if (!seed) return undefined;
   const { findData, importData } = await import('./backup');
   await findData(seed.paths);
+  let isExpendable = true;
   return async (id, operation) => {
     await app.monitor.relist();
     const topology = await queryTopology(app, id);
     try {
-      const summary = await importData(app, seed.paths, topology, { ...operation, acceptLoss: false });
+      const summary = await importData(
+        app,
+        seed.paths,
+        topology,
+        { ...operation, acceptLoss: false },
+        isExpendable,
+      );
       operation.step(summary);
       seed.onLoaded?.(summary);
     } catch (error) {
+      if (error instanceof StartOver) isExpendable = false;
       // Tests rely on all of their data, so there is no way to accept a loss here.
       if (error instanceof LossRefused)
         throw new Failure(error.what, {

@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { posix } from 'node:path';
+
 import { errorMessage, Failure } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
 import type { Engine } from './engine';
 import { openExec } from './exec';
-import { copyFile } from './files';
 
 /**
  * Takes one step for each line of input, and cleans up when the input ends, as it does when our process dies. The file
@@ -39,12 +38,12 @@ export interface StagedFile {
 /** Copies a file into a running container. It is released if this process dies. @throws Failure, Cancelled */
 export async function stageFile(
   engine: Engine,
-  from: { readonly container: string; readonly path: string },
+  from: { readonly name: string; copyTo(folder: string): Promise<void> },
   to: { readonly container: string; readonly path: string; readonly stays: boolean },
   signal: AbortSignal,
 ): Promise<StagedFile> {
   const suffix = randomUUID();
-  const command = ['sh', '-c', KEEPER, posix.basename(from.path), to.path, String(to.stays), suffix];
+  const command = ['sh', '-c', KEEPER, from.name, to.path, String(to.stays), suffix];
   const shell = await openExec(engine, to.container, command, { signal });
   // An error is reported by the next step.
   const replies = shell.on('error', () => {})[Symbol.asyncIterator]();
@@ -66,7 +65,7 @@ export async function stageFile(
   const release = (): void => void shell.write('end\n', () => shell.destroy());
   try {
     await step();
-    await copyFile(engine, from, { container: to.container, folder: `${to.path}.staged.${suffix}` }, signal);
+    await from.copyTo(`${to.path}.staged.${suffix}`);
     await step('next\n');
     return { install: () => step('next\n'), release };
   } catch (error) {

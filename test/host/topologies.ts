@@ -1,7 +1,8 @@
 import type { OperationContext } from '../../src/domain/operation-context';
 import { defaultSpec, type Shape, type Spec } from '../../src/domain/spec';
 import type { TestApi } from '../../src/extension';
-import { choosePorts, createTopology } from '../../src/operations/create/create-topology';
+import { choosePorts } from '../../src/operations/create/choose-ports';
+import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/remove-topology';
 import { uniqueName } from '../lab/run-record';
 

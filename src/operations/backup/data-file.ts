@@ -62,24 +62,25 @@ export async function readText(file: DataFile, most: number): Promise<string> {
 }
 
 /** A snapshot's end mark and checksum, and the mark that follows them in the output of `redis-cli --rdb -`. */
-const SNAPSHOT_END = /\xff.{8}([0-9a-f]{40})?$/s;
+const SNAPSHOT_END = /\xff(.{8})([0-9a-f]{40})?$/s;
 
 const END_BYTES = 49;
 
 /**
- * A file's uncompressed size, and whether it is a snapshot with nothing after it.
+ * A file's uncompressed size, whether it is a snapshot with nothing after it, and whether that has a checksum.
  * @throws Failure if its compression is damaged; Cancelled
  */
 export async function measure(
   file: DataFile,
   signal: AbortSignal,
-): Promise<{ bytes: number; isSnapshot: boolean }> {
+): Promise<{ bytes: number; isSnapshot: boolean; hasChecksum: boolean }> {
   const { bytes, end } = await (file.isCompressed ? unpack(file, signal) : readEnd(file));
   const last = end.toString('latin1');
   // A checksum may end like a command. Such a snapshot is also a valid append-only file.
   return {
     bytes,
     isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(last) && !last.endsWith('\r\n'),
+    hasChecksum: /[^\0]/.test(SNAPSHOT_END.exec(last)?.[1] ?? ''),
   };
 }
 

@@ -103,7 +103,8 @@ async function shardFor(
   return { node: name, file, bytes: sum(sizes.map(({ bytes }) => bytes)), keys: 0 };
 }
 
-async function copyIn(
+/** Streams a source into one file of a running container. @throws Failure, Cancelled */
+export async function copyIn(
   engine: Engine,
   containerId: string,
   { path, name, parts }: DataSource,

@@ -7,40 +7,43 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ownConnection } from '../node-handle';
 import { LOADED_MS } from '../temporary-server';
 import { rest, settleAll } from '../wait';
-import { compareValues } from './compare-keys';
+
 import { isSaving, tidy } from './consistent-save';
-import { digestOf, digestsMatch } from './data-digest';
-import { infoOf, listOf, runIn, type Server, settingOf } from './keyspace';
-import { hasFailedRewrite, historyOf, reload, rewritten } from './reload';
+
+import { infoOf, type Server, settingOf } from './keyspace';
+import {
+  hasFailedRewrite,
+  historyOf,
+  REPLICAS_MS,
+  type Reloaded,
+  reload,
+  rewriteAfterSync,
+  rewritten,
+} from './reload';
 import type { Master } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
-/** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */
-export const REPLICAS_MS = 30_000;
-
 export interface LoadedShard {
   readonly master: Master;
-  /** False if only a comparison of each key can tell. */
-  readonly isSame: boolean;
-  /** The number of module values of which only type and expiry were compared. */
-  readonly unchecked: number;
+
   /** The number of its replicas, and of those that have loaded and stored the data. */
   readonly replicas: number;
   readonly synchronized: number;
 }
 
 /**
- * Has an empty master load its snapshot, and checks its keys while its replicas synchronize. A cancellation waits for the
+ * Has an empty master load its snapshot, and runs `check` while its replicas synchronize. A cancellation waits for the
  * servers, which cannot be interrupted, so that the previous data can be put back on all of them.
- * @param compared called with the number of keys in each batch
+ * @param isExpendable whether the topology counts as incomplete should this process die
  * @throws Failure, Cancelled
  */
-export async function loadSnapshot(
+export async function loadSnapshot<T>(
   monitor: EngineMonitor,
-  shard: StagedShard,
-  compared: (keys: number) => void,
+  shard: Pick<StagedShard, 'master' | 'replicas' | 'file' | 'dumpFile' | 'compresses'>,
+  check: (loaded: Reloaded) => Promise<T>,
   operation: OperationContext,
-): Promise<LoadedShard> {
+  isExpendable = false,
+): Promise<LoadedShard & T> {
   const { master, file, dumpFile } = shard;
   const replicas = shard.replicas.map((node) => ({
     name: node.name,
@@ -49,9 +52,11 @@ export async function loadSnapshot(
   const resume = await pauseCompression(monitor, shard.compresses ? [] : [master, ...replicas]);
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
-    const history = await reload(monitor, master, file.install, operation);
+    const loaded = await reload(monitor, master, file.install, operation, isExpendable);
+    if (isExpendable) await rewriteAfterSync(master, replicas.length, operation.signal);
+    const { history } = loaded;
     const following = settleAll(replicas.map((replica) => follows(monitor, replica, master, history)));
-    const checking = check(shard, compared, operation.signal).finally(() =>
+    const checking = check(loaded).finally(() =>
       operation.step(text('Waiting for the nodes to store the data')),
     );
     await Promise.allSettled([checking, following]);
@@ -61,8 +66,7 @@ export async function loadSnapshot(
     await Promise.all([checking, following]);
     await rewritten(master, operation.signal);
     historyOf(master, await infoOf(master, 'replication'), history);
-    // Keys are quicker to compare one by one if both sides compress them alike.
-    await runIn(shard.source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']]);
+
     throwIfCancelled(operation.signal);
     return {
       master,
@@ -98,26 +102,6 @@ async function pauseCompression(
     await set(server, 'no');
   });
   return () => onEach(paused, (server) => set(server, 'yes'));
-}
-
-async function check(
-  { source, master, expected, soon }: StagedShard,
-  compared: (keys: number) => void,
-  signal: AbortSignal,
-): Promise<Pick<LoadedShard, 'isSame' | 'unchecked'>> {
-  let isSame = true;
-  let unchecked = 0;
-  compared(0);
-  const found = await digestOf(master, soon, signal, async ({ db, count, skipped }) => {
-    for (const verdict of await compareValues(source, master, db, skipped)) {
-      if (verdict === 'unchecked') unchecked++;
-      else isSame &&= verdict === 'same';
-    }
-    compared(count);
-  });
-  const wanted = await expected;
-  const [time] = await runIn(master, 0, [['TIME']]);
-  return { isSame: isSame && digestsMatch(wanted, found, Number(listOf(time)[0])), unchecked };
 }
 
 /**

@@ -83,7 +83,7 @@ export async function planLoading(
   return obstacles.flat()[0] ?? loads;
 }
 
-function unfitNodes(nodes: readonly NodeSnapshot[]): string | undefined {
+export function unfitNodes(nodes: readonly NodeSnapshot[]): string | undefined {
   const versions = new Set<string>();
   for (const { name, answer } of nodes) {
     if (answer.kind === 'sentinel') {
@@ -115,9 +115,9 @@ async function soleOwner(
   return [...owners][0];
 }
 
-async function unfitServers(
+export async function unfitServers(
   monitor: EngineMonitor,
-  { master, replicas }: ShardLoad,
+  { master, replicas }: Omit<ShardLoad, 'source'>,
 ): Promise<string | undefined> {
   const [user] = await tryIn(master, 0, [['ACL', 'WHOAMI']]);
   if (!(await mayRun(master, String(user), COMMANDS)) || !(await allowsDebug(monitor, master)))

@@ -8,9 +8,13 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { LOADED_MS } from '../temporary-server';
-import { idle } from './consistent-save';
-import { infoOf, runIn, type Server, tryIn } from './keyspace';
+import { NotYet, waitUntil } from '../wait';
+import { idle, isSaving } from './consistent-save';
+import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from './keyspace';
 import type { Master } from './restore-target';
+
+/** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */
+export const REPLICAS_MS = 30_000;
 
 /** Connects from inside the container, as `enable-debug-command local` requires. */
 async function locally<T>(
@@ -39,11 +43,24 @@ export async function allowsDebug(monitor: EngineMonitor, master: Master): Promi
   }
 }
 
+/** Not all versions count a snapshot that is saved in the foreground. */
+const SAVE_FIELDS = ['rdb_saves', 'rdb_last_save_time'];
+
+export interface Reloaded {
+  /** The master's new replication id. */
+  readonly history: string;
+  /**
+   * The keys that it had right after loading, and those in the file that had expired. Undefined if it may have replaced the
+   * file by a snapshot of its own, or does not verify checksums.
+   */
+  readonly counts: { readonly keys: number; readonly expired: number } | undefined;
+}
+
 /**
  * What is loaded reaches neither replicas nor the append-only file, so both have to start over. All of that is sent at
  * once: the master then finishes it even if this process dies.
  * @param putFile puts the snapshot in place
- * @returns the master's new replication id, once it has loaded the file
+ * @param isExpendable lets replicas synchronize first, and leaves the rewrite to {@link rewriteAfterSync}
  * @throws Failure, Cancelled
  */
 export function reload(
@@ -51,10 +68,13 @@ export function reload(
   master: Master,
   putFile: () => Promise<void>,
   { signal, proveLock }: OperationContext,
-): Promise<string> {
+  isExpendable = false,
+): Promise<Reloaded> {
   return locally(monitor, master, async (server) => {
-    const hasAof = (await infoOf(server, 'persistence')).get('aof_enabled') === '1';
+    const verifies = (await settingOf(server, 'rdbchecksum')) === 'yes';
     await idle(master, signal);
+    const before = await infoOf(server, 'persistence');
+    const hasAof = before.get('aof_enabled') === '1';
     await proveLock?.();
     await putFile();
     await proveLock?.();
@@ -64,10 +84,17 @@ export function reload(
       ['DEBUG', 'CHANGE-REPL-ID'],
       ['DEBUG', 'RELOAD', 'NOSAVE'],
       ['CLIENT', 'KILL', 'TYPE', 'replica'],
-      ...(hasAof ? [['BGREWRITEAOF']] : []),
-      ['INFO', 'replication'],
+      ...(hasAof && !isExpendable ? [['BGREWRITEAOF']] : []),
+      ['INFO'],
     ];
-    return historyOf(master, parseInfo(String((await runIn(server, 0, commands, LOADED_MS)).at(-1))));
+    const after = parseInfo(String((await runIn(server, 0, commands, LOADED_MS)).at(-1)));
+    const isUntouched =
+      !isSaving(before) && SAVE_FIELDS.every((field) => before.get(field) === after.get(field));
+    const counts = {
+      keys: sum(keyCounts(after).values()),
+      expired: Number(after.get('rdb_last_load_keys_expired')),
+    };
+    return { history: historyOf(master, after), counts: verifies && isUntouched ? counts : undefined };
   });
 }
 
@@ -80,6 +107,24 @@ export function historyOf({ name }: Server, info: ReadonlyMap<string, string>, e
   const id = info.get('master_replid') ?? '';
   if (info.get('role') === 'master' && id === (expected ?? id)) return id;
   throw new Failure(text('{0} stopped being master during the restore', name), { remedies: ['retry'] });
+}
+
+/**
+ * A server saves one file at a time. If the replicas' snapshot comes first, they load it during the rewrite.
+ * @throws Failure, Cancelled
+ */
+export async function rewriteAfterSync(master: Server, replicas: number, signal: AbortSignal): Promise<void> {
+  const info = await waitUntil(
+    text('Waiting for the nodes to store the data'),
+    async () => {
+      const now = await infoOf(master);
+      return Number(now.get('connected_slaves')) >= replicas
+        ? now
+        : new NotYet('a replica has not reconnected');
+    },
+    { signal, timeoutMs: REPLICAS_MS, everyMs: 10 },
+  );
+  if (info.get('aof_enabled') === '1') await runIn(master, 0, [['BGREWRITEAOF']]);
 }
 
 /** Waits until what was reloaded is in the append-only file, if there is one. @throws Failure, Cancelled */

@@ -7,13 +7,15 @@ import { type Text, text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { memoryAfterEviction, readMemory } from '../read-memory';
 import { settleAll } from '../wait';
+import { type Checked, compareDigests, isWhole } from './check-snapshot';
 import { compareKeys, type Differences } from './compare-keys';
 import { dataMasters } from './data-masters';
 import { infoOf, keyCounts, listOf, runIn, sum } from './keyspace';
-import { type LoadedShard, loadSnapshot, REPLICAS_MS } from './load-snapshot';
+import { type LoadedShard, loadSnapshot } from './load-snapshot';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './plan-restore';
 import { progressCounter } from './progress';
+import { REPLICAS_MS } from './reload';
 import { restoreFunctions } from './restore-functions';
 import { restoreKeys } from './restore-keys';
 import { isSameCache } from './restore-room';
@@ -128,7 +130,24 @@ async function loadSnapshots(
   operation: OperationContext,
 ): Promise<Filled> {
   const compared = checkProgress(plan, operation);
-  const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, compared, operation)));
+  // Previous keys are given up only for keys that were compared. Without any, the checksum of the file is enough.
+  const wasEmpty = baselines.every(({ before }) => keyCounts(before).size === 0);
+
+  const loaded = await settleAll(
+    staged.map((shard) =>
+      loadSnapshot(
+        monitor,
+        shard,
+        async (reloaded): Promise<Checked> =>
+          wasEmpty && isWhole(shard, reloaded)
+            ? { isSame: true, unchecked: 0 }
+            : compareDigests(shard, compared, operation.signal),
+        operation,
+      ),
+    ),
+  );
+  // Keys are quicker to compare one by one if both sides compress them alike.
+  await settleAll(staged.map(({ source }) => runIn(source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']])));
   await operation.proveLock?.();
   const shards = await settleAll(
     baselines.map(async (baseline) => {
@@ -142,9 +161,11 @@ async function loadSnapshots(
   );
   const areSame = shards.every(({ isSame }) => isSame);
   if (!areSame) operation.step(text('The checksums differ, so each key is compared'));
-  const differences = areSame
-    ? { missing: 0, different: 0, extra: 0, unchecked: sum(loaded.map(({ unchecked }) => unchecked)) }
-    : await compareEach(plan, operation);
+  const isDisturbed = wasEmpty && (await Promise.all(baselines.map(hasOtherWrites))).includes(true);
+  const differences =
+    areSame && !isDisturbed
+      ? { missing: 0, different: 0, extra: 0, unchecked: sum(loaded.map(({ unchecked }) => unchecked)) }
+      : await compareEach(plan, operation);
   return { rejected: 0, lagging: shards.flatMap(({ lagging }) => lagging), differences };
 }
 

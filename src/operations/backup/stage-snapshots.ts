@@ -1,6 +1,9 @@
+import { copyFile } from '../../docker/files';
 import { type StagedFile, stageFile } from '../../docker/staged-file';
+import { DUMP_FILE } from '../../domain/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
+import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -8,7 +11,7 @@ import { explained } from '../node-handle';
 import { settleAll } from '../wait';
 import { type DumpFile, dumpFileOf, written } from './consistent-save';
 import { type DataDigest, digestOf } from './data-digest';
-import { runIn, settingOf } from './keyspace';
+import { infoOf, keyCounts, runIn, settingOf, sum } from './keyspace';
 import { SAVED_SNAPSHOT } from './loaded-server';
 import { planLoading, type ShardLoad } from './plan-loading';
 import type { RestorePlan } from './plan-restore';
@@ -19,8 +22,10 @@ export interface StagedShard extends ShardLoad {
   readonly dumpFile: DumpFile;
   /** Whether its nodes go on compressing snapshots during the restore. */
   readonly compresses: boolean;
-  /** The digest of the source, which is computed while the master loads, and its parameter. */
-  readonly expected: Promise<DataDigest>;
+  /** The number of keys in the snapshot. */
+  readonly savedKeys: number;
+  /** The digest of the source, which is computed once, and its parameter. */
+  expected(): Promise<DataDigest>;
   readonly soon: number;
 }
 
@@ -86,21 +91,29 @@ async function stage(monitor: EngineMonitor, load: ShardLoad, signal: AbortSigna
     source.fileBytes * GOOD_COMPRESSION < source.bytes &&
     (await settingOf(master, 'rdbcompression')) === 'yes';
   // Digests depend on this setting too.
-  await runIn(source, 0, [['CONFIG', 'SET', 'rdbcompression', compresses ? 'yes' : 'no'], ['BGSAVE']]);
+  const [, , keyspace] = await runIn(source, 0, [
+    ['CONFIG', 'SET', 'rdbcompression', compresses ? 'yes' : 'no'],
+    ['BGSAVE'],
+    ['INFO', 'keyspace'],
+  ]);
+  const savedKeys = sum(keyCounts(parseInfo(String(keyspace))).values());
   const soon = Date.now() + SOON_MS;
-  const expected = digestOf(source, soon, signal);
-  // Awaited by the check; this prevents an unhandled rejection until then.
-  expected.catch(() => {});
+  let digest: Promise<DataDigest> | undefined;
+  const expected = (): Promise<DataDigest> => {
+    digest ??= digestOf(source, soon, signal);
+    return digest;
+  };
+  // A master with keys will be compared, so the source gets a head start. The check awaits it, and reports its failure.
+  if (keyCounts(await infoOf(master, 'keyspace')).size > 0) expected().catch(() => {});
   await written(source, signal);
+  const engine = await monitor.connect();
+  const container = containerOf(master.node).id;
+  const saved = { container: source.containerId, path: SAVED_SNAPSHOT };
   const file = await stageFile(
-    await monitor.connect(),
-    { container: source.containerId, path: SAVED_SNAPSHOT },
-    {
-      container: containerOf(master.node).id,
-      path: `${dumpFile.folder}/${dumpFile.file}`,
-      stays: dumpFile.itsOwn,
-    },
+    engine,
+    { name: DUMP_FILE, copyTo: (folder) => copyFile(engine, saved, { container, folder }, signal) },
+    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.itsOwn },
     signal,
   );
-  return { ...load, file, dumpFile, compresses, expected, soon };
+  return { ...load, file, dumpFile, compresses, savedKeys, expected, soon };
 }

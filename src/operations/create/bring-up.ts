@@ -15,9 +15,10 @@ import { nodeHandles } from '../node-handle';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
 import { NotYet, settleAll, waitUntil } from '../wait';
+import { choosePorts } from './choose-ports';
 import { waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
-import { choosePorts, createTopology, type LoadData, markComplete, PROOF_MS } from './create-topology';
+import { createTopology, type LoadData, markComplete, PROOF_MS } from './create-topology';
 
 /** Restarted servers load their data, and replicas reconnect. In ms. */
 const READY_MS = 60_000;

@@ -5,28 +5,18 @@ import { engineTrouble } from '../../docker/engine-errors';
 import { putFiles } from '../../docker/files';
 import { type TopologyLabels, writeTopologyLabels } from '../../docker/labels';
 import { createPlainNetwork, createTopologyNetwork, hostAddresses } from '../../docker/networks';
-import { isHostPortFree, takenPorts } from '../../docker/ports';
 import { createHolder } from '../../docker/shared-network';
 import { assertChecks } from '../../domain/checks';
 import { HOST_NAME } from '../../domain/connection-code/connection-info';
 import { knowsRules } from '../../domain/create/acl';
 import { firstOnEachMachine } from '../../domain/create/placement';
-import {
-  COMPLETE_MARK,
-  DATA_DIR,
-  type Plan,
-  type PlannedNode,
-  planTopology,
-} from '../../domain/create/plan-topology';
-import { type SharedPorts, SPARE_PORTS } from '../../domain/create/shared-network';
+import { COMPLETE_MARK, DATA_DIR, type Plan, planTopology } from '../../domain/create/plan-topology';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { loginAs, randomPassword, type Secrets } from '../../domain/secrets';
 import type { ContainerFacts } from '../../domain/snapshot';
 import {
-  dataNodeCount,
   nodeCount,
-  type Shape,
   type Spec,
   sharesNetwork,
   USER_NAMES,
@@ -45,6 +35,7 @@ import { newAuthority, reachedAt } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
 import { settleAll } from '../wait';
 import { checkNetwork } from './check-network';
+import { sharedPorts } from './choose-ports';
 import { waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
 import {
@@ -62,6 +53,9 @@ export const PROOF_MS = 20_000;
 
 /** Loads the first data of a new topology. If it throws, the topology is removed. */
 export type LoadData = (topologyId: string, operation: OperationContext) => Promise<void>;
+
+/** Loading has left the servers unusable, and will take another way on new ones. */
+export class StartOver extends Failure {}
 
 interface CreationOptions {
   /** Identifies the topology file it is created from, if any. */
@@ -84,17 +78,26 @@ interface CreationOptions {
  */
 export async function createTopology(
   monitor: EngineMonitor,
+  spec: Spec,
+  secrets: Secrets,
+  operation: OperationContext,
+  options: CreationOptions = {},
+): Promise<{ id: string }> {
+  try {
+    return await createOnce(monitor, spec, secrets, operation, options);
+  } catch (error) {
+    if (!(error instanceof StartOver)) throw error;
+    monitor.log.warn(`creating ${spec.name} again: ${errorMessage(error)}`);
+    return createOnce(monitor, spec, secrets, operation, options);
+  }
+}
+
+async function createOnce(
+  monitor: EngineMonitor,
   wanted: Spec,
   given: Secrets,
   operation: OperationContext,
-  {
-    file,
-    id = randomUUID(),
-    machines,
-    exercise = false,
-    unconnected = exercise,
-    loadData,
-  }: CreationOptions = {},
+  { file, id = randomUUID(), machines, exercise = false, unconnected = exercise, loadData }: CreationOptions,
 ): Promise<{ id: string }> {
   // The spec may be that of another topology.
   const { seeded: _, ...unseeded } = wanted;
@@ -288,98 +291,4 @@ export async function markComplete(
 export function newUsers(): UserPasswords {
   const made = USER_NAMES.map((name) => [name, randomPassword((n) => randomInt(n))]);
   return Object.fromEntries(made) as Record<UserName, string>;
-}
-
-/** The highest port a server can use. A cluster node also listens on its port + 10000. */
-export const highestPort = (shape: Shape): number => (shape === 'cluster' ? 55_535 : 65_535);
-
-/**
- * Moves a spec's first ports up to where all ports are free, on the engine and on this host.
- * @throws Failure when there is no such range
- */
-export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
-  const taken = await takenPorts(engine);
-  const highest = highestPort(spec.shape);
-  const firstPort = await freeRun(engine, taken, spec.firstPort, dataNodeCount(spec), highest);
-  if (spec.shape !== 'sentinel') return { ...spec, firstPort };
-  const used = new Set([...taken, ...Array.from({ length: dataNodeCount(spec) }, (_, i) => firstPort + i)]);
-  return {
-    ...spec,
-    firstPort,
-    firstSentinelPort: await freeRun(engine, used, spec.firstSentinelPort, spec.sentinels, 65_535),
-  };
-}
-
-/**
- * Finds `count` consecutive ports, starting at `from`, that are free on the engine and on this host.
- * @param highest the last port that may be used
- * @returns the first of them
- * @throws Failure when there is no such range
- */
-export async function firstFreePort(
-  engine: Engine,
-  from: number,
-  count: number,
-  highest: number,
-): Promise<number> {
-  return freeRun(engine, await takenPorts(engine), from, count, highest);
-}
-
-/**
- * Finds, for each port, the next one from itself upward that is free on the engine and on this host.
- * @param highest the last port that may be used
- * @throws Failure when there are too few
- */
-export async function freePortsFor(
-  engine: Engine,
-  ports: readonly number[],
-  highest: number,
-): Promise<ReadonlyMap<number, number>> {
-  const taken = await takenPorts(engine);
-  const found = new Map<number, number>();
-  for (const port of [...ports].sort((a, b) => a - b)) {
-    const free = await freeRun(engine, taken, port, 1, highest);
-    taken.add(free);
-    found.set(port, free);
-  }
-  return found;
-}
-
-/** The ports of the planned nodes, and spare ones after them. @throws Failure when too few are free */
-export async function sharedPorts(
-  engine: Engine,
-  nodes: readonly Pick<PlannedNode, 'role' | 'port'>[],
-): Promise<SharedPorts> {
-  const taken = new Set([...(await takenPorts(engine)), ...nodes.map(({ port }) => port)]);
-  const withSpare = async (kind: keyof SharedPorts): Promise<number[]> => {
-    const ports = nodes
-      .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
-      .map(({ port }) => port);
-    for (let i = 0; i < SPARE_PORTS[kind] && ports.length > 0; i++) {
-      const port = await freeRun(engine, taken, Math.max(...ports), 1, 65_535);
-      taken.add(port);
-      ports.push(port);
-    }
-    return ports;
-  };
-  return { data: await withSpare('data'), sentinels: await withSpare('sentinels') };
-}
-
-async function freeRun(
-  engine: Engine,
-  taken: ReadonlySet<number>,
-  from: number,
-  count: number,
-  highest: number,
-): Promise<number> {
-  let first = from;
-  for (let port = from; port <= highest; port++) {
-    const busy = taken.has(port) || (engine.local && !(await isHostPortFree(port)));
-    if (busy) first = port + 1;
-    else if (port - first + 1 >= count) return first;
-  }
-  throw new Failure(text('There are no {0} consecutive free ports from {1} on.', count, from), {
-    next: text('Choose another first port.'),
-    remedies: ['choosePorts'],
-  });
 }

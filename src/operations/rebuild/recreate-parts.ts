@@ -23,7 +23,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { sharedPorts } from '../create/create-topology';
+import { sharedPorts } from '../create/choose-ports';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { assignAddresses } from './assign-addresses';
 import { configurationFile, type LeftNode } from './left-nodes';

@@ -11,7 +11,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { sharesNetwork } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { hostOf } from '../../domain/topology';
-import { firstFreePort, highestPort } from '../create/create-topology';
+import { firstFreePort, highestPort } from '../create/choose-ports';
 import { allocateSparePorts } from '../create/spare-ports';
 
 /** First sentinel port for a topology without sentinels. */

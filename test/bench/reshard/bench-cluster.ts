@@ -7,7 +7,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { defaultSpec } from '../../../src/domain/spec';
 import { observedRole, ownSlots } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { choosePorts, createTopology } from '../../../src/operations/create/create-topology';
+import { choosePorts } from '../../../src/operations/create/choose-ports';
+import { createTopology } from '../../../src/operations/create/create-topology';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';

@@ -37,7 +37,7 @@ interface Result extends Pick<Measurement, 'totalMs' | 'peakMb'> {
   readonly byHandMs: number;
 }
 
-/** Puts data into an empty master with one replica, so without a safety backup. The ways and the script take turns. */
+/** Puts data into a master with one replica. The ways and the script take turns. */
 export async function measure(
   ways: readonly Task['way'][],
   { keys, valueBytes }: { readonly keys: number; readonly valueBytes: number },
@@ -80,6 +80,13 @@ export async function measure(
       for (const way of ways) {
         const spec = await newSpec();
         const topologyId = way === 'seed' ? topology.id : (await bed.create(spec)).id;
+        if (way === 'overwrite')
+          await bed.run(
+            node(bed.get(topologyId), ({ index }) => index === 0),
+            'SET',
+            'previous',
+            'data',
+          );
         const task: Task = { way, spec, topologyId, backup, file };
         const { stdout } = await execute(process.execPath, [outfile, JSON.stringify(task)]);
         const run: Measurement = JSON.parse(stdout);

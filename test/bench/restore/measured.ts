@@ -12,8 +12,8 @@ import type { Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 
 export interface Task {
-  /** A seed creates a topology from `spec`; the others replace the data of `topologyId`. */
-  readonly way: 'seed' | 'import' | 'restore';
+  /** A seed creates a topology from `spec`; the others fill `topologyId`, which has a key only for `overwrite`. */
+  readonly way: 'seed' | 'import' | 'restore' | 'overwrite';
   readonly spec: Spec;
   readonly topologyId: string;
   readonly backup: Backup;
@@ -49,7 +49,7 @@ async function main({ way, spec, topologyId, backup, file }: Task): Promise<void
     },
   };
   let id = topologyId;
-  if (way === 'restore') await restoreBackup(app, backup, topology, operation);
+  if (way === 'restore' || way === 'overwrite') await restoreBackup(app, backup, topology, operation);
   else if (way === 'import') await importData(app, [file], topology, operation);
   else {
     const loadData = await prepareSeed(app, { paths: [file] });

@@ -205,6 +205,36 @@ describe('the check', { timeout: 240_000 }, () => {
     }
   });
 
+  test('an empty master is compared only if it ignores checksums, loads another file, or is written to', async () => {
+    const { master, backup, keys, restore, isRestored } = await prepared();
+    const compares = ({ steps }: ReturnType<typeof work>) =>
+      steps.some((step) => step.startsWith('Checking'));
+    await run(master, 'FLUSHALL');
+    const undisturbed = work();
+    expect(await restore(undisturbed)).toEqual({ keys, expired: 0 });
+    expect([pathOf(undisturbed), compares(undisturbed), await isRestored()]).toEqual([
+      'snapshots',
+      false,
+      true,
+    ]);
+
+    await run(master, 'FLUSHALL');
+    await expect(restore(atStep('Waiting for the nodes', () => cli(master, 'DEL hash')))).rejects.toThrow(
+      'missing: db0 "hash"',
+    );
+
+    const swap = () => {
+      cli(master, 'SAVE');
+      docker('exec', containerOf(master).id, 'sh', '-c', 'cd /data && mv -f dump.rdb dump.rdb.staged.*/');
+    };
+    await expect(restore(atStep(LOADING, swap))).rejects.toThrow('keys are missing');
+
+    const { id } = await create('replication', 'redis:8.0', { extraConfig: ['rdbchecksum no'] });
+    const unverified = work();
+    expect(await restoreBackup(bed.monitor, backup, id, unverified)).toEqual({ keys, expired: 0 });
+    expect(compares(unverified)).toBe(true);
+  });
+
   test('a missing key fails the restore, and a changed one keeps the safety backup', async () => {
     const { t, master, restore, safetyBackups } = await prepared();
     await expect(restore(atStep('Checking', () => cli(master, 'RENAME hash other')))).rejects.toThrow(

@@ -85,7 +85,7 @@ test.each([
 test('a creation that is killed before its data is loaded never passes as ready', async () => {
   const { name, path } = await project.file('replication', { replicas: 0, seed: 'data' });
   const creation = start('--verbose', 'up', path);
-  for await (const line of creation.lines) if (line.startsWith('Loading dump.rdb')) break;
+  for await (const line of creation.lines) if (line.startsWith('Copying dump.rdb')) break;
   creation.child.kill('SIGKILL');
   await creation.ended;
   onTestFinished(async () => {

@@ -11,7 +11,7 @@ import { currentStep, nodesToChange, type StepId } from '../../../src/domain/exe
 import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf, selfPeer } from '../../../src/domain/topology';
-import { choosePorts } from '../../../src/operations/create/create-topology';
+import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { removeByLabel } from '../../../src/operations/remove-topology';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';

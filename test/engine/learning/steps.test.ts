@@ -11,7 +11,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { masterOf, observedRole, ownSlots } from '../../../src/domain/topology';
 import { seriousIn } from '../../../src/domain/topology-health';
-import { choosePorts } from '../../../src/operations/create/create-topology';
+import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { removeByLabel } from '../../../src/operations/remove-topology';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';

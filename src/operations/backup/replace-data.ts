@@ -43,6 +43,7 @@ interface Baseline {
  * Replaces all data of the target, and compares the result with the source. If it fails halfway, the target has only
  * part of the data: the caller restores the previous data.
  * @param staged the snapshots that the masters load; without any, keys are copied
+ * @param wasEmpty previous data is given up only for keys that were compared; without any, a snapshot's checksum is enough
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
 export async function replaceData(
@@ -50,6 +51,7 @@ export async function replaceData(
   plan: RestorePlan,
   operation: OperationContext,
   staged: readonly StagedShard[] = [],
+  wasEmpty = false,
 ): Promise<Replaced> {
   const { to, moduleData } = plan;
   const total = formatCount(plan.keys);
@@ -64,7 +66,7 @@ export async function replaceData(
     to.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
   );
   const { rejected, lagging, differences } = await (staged.length > 0
-    ? loadSnapshots(monitor, plan, staged, baselines, operation)
+    ? loadSnapshots(monitor, plan, staged, wasEmpty, baselines, operation)
     : copyKeys(plan, baselines, operation));
   const { missing, different, extra, unchecked } = differences;
   await refuseOtherMasters(monitor, to);
@@ -126,12 +128,11 @@ async function loadSnapshots(
   monitor: EngineMonitor,
   plan: RestorePlan,
   staged: readonly StagedShard[],
+  wasEmpty: boolean,
   baselines: readonly Baseline[],
   operation: OperationContext,
 ): Promise<Filled> {
   const compared = checkProgress(plan, operation);
-  // Previous keys are given up only for keys that were compared. Without any, the checksum of the file is enough.
-  const wasEmpty = baselines.every(({ before }) => keyCounts(before).size === 0);
 
   const loaded = await settleAll(
     staged.map((shard) =>

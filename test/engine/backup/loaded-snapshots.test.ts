@@ -218,7 +218,7 @@ describe('the check', { timeout: 240_000 }, () => {
       true,
     ]);
 
-    await run(master, 'FLUSHALL');
+    for (const line of ['FLUSHALL', 'FUNCTION FLUSH']) await run(master, line);
     await expect(restore(atStep('Waiting for the nodes', () => cli(master, 'DEL hash')))).rejects.toThrow(
       'missing: db0 "hash"',
     );

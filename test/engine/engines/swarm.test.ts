@@ -22,6 +22,8 @@ import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { observedRole, topologyStructure } from '../../../src/domain/topology';
 import { Timelines } from '../../../src/monitor/timelines';
+import { createBackup } from '../../../src/operations/backup/create-backup';
+import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
@@ -32,6 +34,7 @@ import { copyImage } from '../../lab/engines/docker-at';
 import { Swarm } from '../../lab/engines/swarm';
 import { run } from '../../lab/run';
 import { deleteBackupsOf } from '../../search/backups';
+import { pathOf } from '../backup/restore-path';
 import { cli } from '../cli/command-line';
 import { onRows } from '../core';
 import { Bed, work } from '../create/bed';
@@ -288,6 +291,10 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   const now = async () => (await bed.monitor.askAll(id)) ?? bed.get(id);
   await fill(bed.monitor, await now(), 1);
   await ACTS['is restored from a backup'](app, await now(), work());
+  const loading = work();
+  const backup = await createBackup(bed.monitor, id, `${bed.get(id).name} loaded`, work());
+  await restoreBackup(bed.monitor, backup, id, loading, 0);
+  expect(pathOf(loading)).toBe('snapshots');
 
   const addition = await planAddition(app, await now(), { kind: 'replica', of: master(await now(), 0).id });
   await addNodes(app, await now(), addition, work());

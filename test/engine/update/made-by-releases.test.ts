@@ -20,10 +20,12 @@ import type { Spec } from '../../../src/domain/spec';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
 import { topologyFile } from '../../../src/domain/topology-file';
+import { restoreBackup as restoreFrom } from '../../../src/operations/backup/restore-backup';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
 import { projectDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { Unavailable } from '../../lab/unavailable';
+import { pathOf } from '../backup/restore-path';
 import { Bed, work } from '../create/bed';
 
 interface Made {
@@ -120,6 +122,11 @@ test.each([
       expect(await onKeys('GETDEL')).toEqual(values);
       await restoreBackup(app, selectBackup(await backups(), name), topology, work());
       expect(await onKeys('GET')).toEqual(values);
+
+      await onKeys('DEL');
+      const loading = work();
+      await restoreFrom(bed.monitor, selectBackup(await backups(), name), id, loading, 0);
+      expect([pathOf(loading), await onKeys('GET')]).toEqual(['snapshots', values]);
 
       const saved = JSON.parse(topologyFile(specToRepeat(topology)));
       const edited = { fields: { ...saved, maxmemoryMb: 80 }, omitted: 'default' } as const;

@@ -41,7 +41,8 @@ export class EngineRelay {
       }
       client.pipe(this.#interceptor(client)).pipe(gate()).pipe(engine).pipe(gate()).pipe(client);
       client.on('close', () => engine.destroy());
-      engine.on('close', () => client.destroy());
+      // After a complete reply, the pipe ends the connection, once the client has been sent all of it.
+      engine.on('close', () => engine.readableEnded || client.destroy());
     });
     this.#server = server;
     await new Promise<void>((resolve) => server.listen(join(this.#folder, 'docker.sock'), resolve));

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-
 import { errorMessage, Failure } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';

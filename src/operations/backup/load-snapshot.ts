@@ -7,9 +7,7 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { ownConnection } from '../node-handle';
 import { LOADED_MS } from '../temporary-server';
 import { rest, settleAll } from '../wait';
-
 import { isSaving, tidy } from './consistent-save';
-
 import { infoOf, type Server, settingOf } from './keyspace';
 import {
   hasFailedRewrite,

@@ -51,20 +51,23 @@ export async function loadSeed(
     const [master] = to.masters;
     const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
     const shard = { master, replicas };
+    const what = text('{0} was not restored', source.name);
+    const causeOf = (error: unknown): string => {
+      throwIfCancelled(operation.signal);
+      if (error instanceof LockLost || !(explained(what, error) instanceof Failure)) throw error;
+      return errorMessage(error);
+    };
     const obstacle =
       unfitNodes(topology.nodes) ??
-      (await unfitServers(monitor, shard)) ??
-      (await unfitSettings(monitor, master));
+      (await unfitServers(monitor, shard).catch(causeOf)) ??
+      (await unfitSettings(monitor, master).catch(causeOf));
     if (obstacle) return decline(obstacle);
     if (file.isCompressed) operation.step(text('Unpacking {0}', source.name));
     const { bytes, isSnapshot, hasChecksum } = await measure(file, operation.signal);
     if (!isSnapshot || !hasChecksum) return decline('it is not a snapshot with a checksum');
 
     const counts = await load(monitor, shard, source, bytes, operation).catch((error: unknown) => {
-      throwIfCancelled(operation.signal);
-      const what = text('{0} was not restored', source.name);
-      if (error instanceof LockLost || !(explained(what, error) instanceof Failure)) throw error;
-      throw new StartOver(what, { why: errorMessage(error), cause: error });
+      throw new StartOver(what, { why: causeOf(error), cause: error });
     });
     await monitor.askAll(topologyId);
     return { ...counts, ...(remarks.length > 0 && { remarks }) };

@@ -3,12 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { createTopology, waitReady } from '../../../src/app/create';
 import { prepareSeed } from '../../../src/app/seed';
-import { Cancelled } from '../../../src/domain/failure';
+import { Cancelled, Failure } from '../../../src/domain/failure';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
+import { text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { removeByLabel } from '../../../src/operations/remove-topology';
@@ -140,6 +141,13 @@ test.each<[string, Partial<Spec>, boolean]>([
   const { t, way } = await seeded(await pair(changes), content);
   expect([way, ...(await valuesOn(t))]).toEqual(['imported', 'value', 'value']);
   await bed.expectHealthy(t.id);
+});
+
+test('it is imported if a replica cannot be asked for its login', async () => {
+  const asking = vi.spyOn(bed.monitor, 'connectionTo').mockRejectedValueOnce(new Failure(text('no route')));
+  onTestFinished(() => asking.mockRestore());
+  const { t, way } = await seeded(await pair(), small);
+  expect([way, ...(await valuesOn(t))]).toEqual(['imported', 'value', 'value']);
 });
 
 test('a changed byte is reported, and leaves nothing', async () => {

@@ -10,7 +10,7 @@ import type { SlotRange } from '../../domain/slots/slot-ranges';
 import type { ClusterView } from '../../domain/snapshot';
 import type { ClusterSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
-import { ServerError } from '../../redis/reply';
+import { type Reply, ServerError } from '../../redis/reply';
 import { type NodeHandle, readClusterView } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
@@ -53,7 +53,45 @@ async function form(
   }
   await agreement(nodes, operation.signal);
   await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
+  await announceReplicas(nodes, operation.signal);
   await Promise.all(nodes.map((m) => settle(m, spec)));
+}
+
+/**
+ * Waits until every node lists all replicas in CLUSTER SLOTS, where clients find them. From Redis 7 on, that reply omits
+ * a replica until its node has heard of a replication offset above 0 (`isReplicaAvailable` in the server's source). A
+ * client that connected before would use no replica, and ioredis does not ask again by itself.
+ */
+async function announceReplicas(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
+  const masters = nodes.filter((m) => m.role === 'master');
+  if (masters.length === nodes.length) return;
+  // A WAIT for more replicas than there are sends them REPLCONF GETACK, which raises the offset without a write.
+  const replies = await Promise.all(
+    masters.map((m) => m.connection.batch([['WAIT', `${nodes.length}`, '1']])),
+  );
+  // If the user's configuration has disabled WAIT, the offsets rise only with a write or the master's next ping.
+  if (replies.flat().some((reply) => reply instanceof ServerError)) return;
+  let waiting = nodes;
+  await waitUntil(
+    text('waiting for the nodes to agree on the cluster'),
+    async () => {
+      const listed = await Promise.all(waiting.map(countListedNodes));
+      waiting = waiting.filter((_, i) => (listed[i] ?? 0) < nodes.length);
+      return waiting.length === 0
+        ? true
+        : new NotYet(
+            `${waiting.map((m) => m.name).join(', ')}: CLUSTER SLOTS does not list all replicas yet`,
+          );
+    },
+    { signal, timeoutMs: patienceMs(nodes.length), everyMs: 20 },
+  );
+}
+
+/** Each range of CLUSTER SLOTS is `[first, last, ...nodes]`, and each node is `[address, port, id]`. */
+async function countListedNodes(asked: NodeHandle): Promise<number> {
+  const items = (reply: Reply): readonly Reply[] => (Array.isArray(reply) ? reply : []);
+  const ranges = items(await asked.connection.run(['CLUSTER', 'SLOTS']));
+  return new Set(ranges.flatMap((range) => items(range).slice(2)).map((node) => items(node)[2])).size;
 }
 
 /** Applies the settings of the spec and saves them. */

@@ -39,6 +39,14 @@ onEveryServer('redis:8.0', (image) => {
 
   test('cluster: slots as redis-cli would allot them, distinct epochs, and redis-cli --cluster check is content', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 25_000 }));
+    // Clients find the replicas in this reply, and most of them ask only once.
+    for (const asked of t.nodes) {
+      const ranges = await fixture.run(asked, 'CLUSTER', 'SLOTS');
+      expect(
+        ranges.map(([, , ...servers]) => servers.length),
+        asked.name,
+      ).toEqual([2, 2, 2]);
+    }
     expect(render(topologyHealth(t).sentence)).toBe(
       'All 16384 slots are served by 3 masters; every master has a replica in sync',
     );
@@ -104,6 +112,14 @@ test('a larger cluster, whose masters start as masters, and whose replicas the u
     // Nobody took over from anybody: each master's epoch is the one it started with.
     expect(String(await fixture.run(n, 'CLUSTER', 'INFO'))).toContain('cluster_current_epoch:9');
   }
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('a cluster is formed although its configuration disables WAIT', { tags: ['all'] }, async () => {
+  const t = await fixture.create(
+    await fixture.spec('cluster', 'redis:8.0', { extraConfig: ['rename-command WAIT ""'] }),
+  );
+  expect(topologyHealth(t).level).toBe('ok');
   await removeTopology(fixture.monitor, t.id, work());
 });
 

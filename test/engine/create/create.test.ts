@@ -41,7 +41,7 @@ onEveryServer('redis:8.0', (image) => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 25_000 }));
     // Clients find the replicas in this reply, and most of them ask only once.
     for (const asked of t.nodes) {
-      const ranges = await fixture.run(asked, 'CLUSTER', 'SLOTS');
+      const ranges = (await fixture.run(asked, 'CLUSTER', 'SLOTS')) as unknown[][];
       expect(
         ranges.map(([, , ...servers]) => servers.length),
         asked.name,

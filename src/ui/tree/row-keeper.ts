@@ -1,9 +1,14 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Disposable, type Event, type TreeView } from 'vscode';
 import { errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 
-/** VS Code silently drops a `reveal` that a refresh overtakes, and a failover causes several refreshes in a row. */
-const REVEAL_ATTEMPTS = 5;
+/**
+ * A failover causes several refreshes in a row. VS Code silently drops a `reveal` that one of them overtakes, and a late
+ * one can undo a `reveal` that worked. So the selection is checked this often after its row was displaced.
+ */
+const SELECTION_CHECKS = 10;
+const CHECK_EVERY_MS = 250;
 
 /** Restores the selection and the expanded rows, which VS Code can lose while it loads the tree. */
 export class RowKeeper implements Disposable {
@@ -40,9 +45,10 @@ export class RowKeeper implements Disposable {
     // An extension can only select one row.
     if (id === undefined || others.length > 0 || !displaced.includes(id)) return;
     this.#restoring++;
-    for (let attempt = 0; attempt < REVEAL_ATTEMPTS; attempt++) {
-      await this.#reveal(id, { select: true, expand: true });
-      if (this.view.selection.length > 0) break;
+    for (let check = 0; check < SELECTION_CHECKS && this.#selected[0] === id; check++) {
+      if (check === 0 || this.view.selection.length === 0)
+        await this.#reveal(id, { select: true, expand: true });
+      await sleep(CHECK_EVERY_MS);
     }
     this.#restoring--;
   }

@@ -41,7 +41,7 @@ function expectTruth(all: readonly Compared[]): void {
     // Of a write that was in flight when the master failed, the report can only say that it may be lost.
     const unseen = Math.min(truth.lost, 1);
     expect.soft(atMost, `lost by ${name} at most`).toBeGreaterThanOrEqual(Math.max(truth.lost - 1, unseen));
-    if (truth.lost !== 1) expect.soft(lost > 0, `${name} lost writes`).toBe(truth.lost > 0);
+    if (truth.lost === 0) expect.soft(lost, `lost by ${name}`).toBe(0);
     // A job takes several writes.
     if (work !== 'queue')
       expect.soft(lost, `lost by ${name} at least`).toBeLessThanOrEqual(truth.lost + unseen);
@@ -49,6 +49,10 @@ function expectTruth(all: readonly Compared[]): void {
     const waitMs = Math.max(...rows.map(({ silentMs, pauseMs = 0 }) => silentMs || pauseMs));
     expect.soft(Math.abs(waitMs - truth.waitMs), `wait of ${name}`).toBeLessThanOrEqual(WAIT_TOLERANCE_MS);
   }
+  // A program that switches just as the old master answers gets a range, but the report must not hedge for all of them.
+  const losers = all.filter(({ truth }) => truth.lost > 1).flatMap(({ rows }) => rows);
+  if (losers.length > 0)
+    expect.soft(Math.max(...losers.map(({ lostWrites = 0 }) => lostWrites)), 'certain losses').toBeGreaterThan(0);
 }
 
 test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', CORE, async () => {

@@ -22,11 +22,12 @@ import { headOf, replicasOf } from './shards';
 
 type Act = (app: Application, t: TopologySnapshot, operation: OperationContext) => Promise<unknown>;
 
+// The fault comes at the 20th MIGRATE (moments.ts). Acts need enough slots to go on after it; more only take minutes.
 const move =
-  (method: 'keyByKey' | 'atomic'): Act =>
+  (method: 'keyByKey' | 'atomic', slots: number): Act =>
   (app, t, operation) => {
     const [from, to] = [master(t, 0), master(t, 1)];
-    return moveSlots(app, t, [moveOf(from, to, firstSlots(from, 4000))], method, operation);
+    return moveSlots(app, t, [moveOf(from, to, firstSlots(from, slots))], method, operation);
   };
 
 async function killHead(app: Application, t: TopologySnapshot): Promise<TopologySnapshot> {
@@ -61,8 +62,8 @@ export const ACTS = {
     return promoteReplica(app, now, best, operation);
   },
   'fails over': (app, t, operation) => failOver(app, t, headOf(t).id, operation),
-  'sends keys': move('keyByKey'),
-  'sends whole slots': move('atomic'),
+  'sends keys': move('keyByKey', 400),
+  'sends whole slots': move('atomic', 4000),
   'is removed': (app, t, operation) => {
     const removal = planRemoval(t, headOf(t).id);
     const plan = removal.kind === 'cannot' ? undefined : removal.plans.at(-1);
@@ -71,7 +72,7 @@ export const ACTS = {
   },
   'takes slots back': async (app, t, operation) => {
     const [from, to] = [master(t, 0), master(t, 1)];
-    const slots = firstSlots(from, 200);
+    const slots = firstSlots(from, 150);
     for (let i = 0; i < slots.length; i += 5) await leave(app.monitor, t.id, slots.slice(i, i + 5), from, to);
     return undoMigration(app, (await app.monitor.askAll(t.id)) ?? t, operation);
   },
@@ -79,7 +80,7 @@ export const ACTS = {
     repair(app, t, { kind: 'recreateWithVolume', nodes: [headOf(t).id] }, operation),
   'gets stray keys back': async (app, t, operation) => {
     const [owner, other] = [master(t, 0), master(t, 1)];
-    const slots = firstSlots(owner, 300);
+    const slots = firstSlots(owner, 60);
     const id = String(await send(app, owner, 'CLUSTER', 'MYID'));
     const way = [other.container?.ip ?? '', String(other.port), '', '0', '5000'];
     for (const slot of slots.map(String)) {

@@ -65,6 +65,9 @@ type Row = readonly [
 const SNAPSHOTS = { persistence: 'rdb' } as const;
 const IN_MEMORY = { persistence: 'none' } as const;
 
+/** For faults that come after a master was drained. Key by key, the drain alone takes minutes on a busy machine. */
+const QUICK_DRAIN: Server = 'redis:8.6';
+
 const ROWS: readonly Row[] = [
   ['replication', 'is restarted', 'the engine', 'stands still', 'as the restart begins', SNAPSHOTS],
   ['replication', 'is restarted', 'the engine', 'stops', 'as it is started', SNAPSHOTS],
@@ -97,7 +100,7 @@ const ROWS: readonly Row[] = [
   ['cluster', 'sends whole slots', 'the target', 'stands still', 'while slots move', {}, 'valkey/valkey:9.1'],
   ['cluster', 'sends whole slots', 'the target', 'stops', 'while slots move', {}, 'redis:8.6'],
   ['cluster', 'sends whole slots', 'a replica', 'stands still', 'while slots move', {}, 'redis:8.6'],
-  ['cluster', 'is removed', 'the engine', 'stops', 'as it is stopped'],
+  ['cluster', 'is removed', 'the engine', 'stops', 'as it is stopped', {}, QUICK_DRAIN],
   ['cluster', 'takes slots back', 'the engine', 'stops', 'while keys move'],
   ['cluster', 'takes slots back', 'the master', 'stands still', 'while keys move'],
   ['cluster', 'takes slots back', 'the target', 'stands still', 'while keys move'],
@@ -136,7 +139,7 @@ const ROWS: readonly Row[] = [
   ['cluster', 'has died and is replaced', 'the extension', 'stops', 'as the promotion begins'],
   ['cluster', 'takes slots back', 'the extension', 'stops', 'while keys move'],
   ['cluster', 'sends whole slots', 'the extension', 'stops', 'while slots move', {}, 'valkey/valkey:9.1'],
-  ['cluster', 'is removed', 'the extension', 'stops', 'as it is stopped'],
+  ['cluster', 'is removed', 'the extension', 'stops', 'as it is stopped', {}, QUICK_DRAIN],
   ['replication', 'is recreated', 'the extension', 'stands still', 'as its container is replaced'],
   ['replication', 'is restored from a backup', 'the extension', 'stands still', 'as the data is flushed'],
   ['replication', 'is restored from a backup', 'the master', 'stops', 'as the data is flushed'],
@@ -168,7 +171,7 @@ const ROWS: readonly Row[] = [
   ],
   ['cluster', 'takes slots back', 'the target', 'stops', 'while keys move'],
   ['replication', 'is removed', 'the engine', 'stops', 'as its container is deleted'],
-  ['cluster', 'is removed', 'the extension', 'stops', 'as its container is deleted'],
+  ['cluster', 'is removed', 'the extension', 'stops', 'as its container is deleted', {}, QUICK_DRAIN],
   ['cluster', 'loses a replica that was half added', 'a replica', 'stands still', 'as the cleanup begins'],
   ['sentinel', 'loses a replica that was half added', 'a sentinel', 'stands still', 'as the cleanup begins'],
   ['replication', 'loses a replica that was half added', 'the engine', 'stops', 'as the cleanup begins'],

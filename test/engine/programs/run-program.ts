@@ -78,6 +78,7 @@ const TOLERANCE = 2000;
 export function expectSameTimes(program: Program, impact: ProgramImpact | undefined, at: number): void {
   expect(impact, program.name).toBeDefined();
   const own = program.longestWait(at);
-  if (impact?.outcome === 'unaffected') expect(own).toBeLessThan(1700);
-  else expect(Math.abs((impact?.silentMs ?? 0) - own), program.name).toBeLessThan(TOLERANCE);
+  const both = `${program.name} waited ${own} ms, and the report says ${JSON.stringify(impact)}`;
+  if (impact?.outcome === 'unaffected') expect(own, both).toBeLessThan(1700);
+  else expect(Math.abs((impact?.silentMs ?? 0) - own), both).toBeLessThan(TOLERANCE);
 }

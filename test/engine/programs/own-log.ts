@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
+import { IOREDIS_REOPEN } from '../../../src/domain/programs/client-libraries';
 import { ensureStockClients, PYTHON } from '../connection-code/client-programs';
 
 export interface Recipe {
@@ -131,7 +132,7 @@ function startPublisher(variables: Variables): void {
     fixed: other !== undefined,
   } as const;
   new LoggingProgram(
-    { ...recipe, fix: ['failoverDetector: true, disconnectTimeout: 50'] },
+    { ...recipe, fix: ['failoverDetector: true, disconnectTimeout: 50', IOREDIS_REOPEN] },
     { ...variables, ...(other && { REDIS_HOST: `${other.host}`, REDIS_PORT: `${other.port}` }) },
   );
 }

@@ -80,7 +80,7 @@ export default defineConfig({
           name: 'servers',
           ...engineTests,
           globalSetup: ['test/built-in/own-engine.ts'],
-          setupFiles: ['test/built-in/worker-engine.ts'],
+          setupFiles: ['test/built-in/worker-engine.ts', 'test/built-in/worker-priority.ts'],
           fileParallelism: true,
           maxWorkers: builtInWorkers,
         },

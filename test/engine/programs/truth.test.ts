@@ -52,7 +52,9 @@ function expectTruth(all: readonly Compared[]): void {
   // A program that switches just as the old master answers gets a range, but the report must not hedge for all of them.
   const losers = all.filter(({ truth }) => truth.lost > 1).flatMap(({ rows }) => rows);
   if (losers.length > 0)
-    expect.soft(Math.max(...losers.map(({ lostWrites = 0 }) => lostWrites)), 'certain losses').toBeGreaterThan(0);
+    expect
+      .soft(Math.max(...losers.map(({ lostWrites = 0 }) => lostWrites)), 'certain losses')
+      .toBeGreaterThan(0);
 }
 
 test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', CORE, async () => {

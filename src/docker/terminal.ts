@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { errorMessage } from '../domain/failure';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { notRunIn, exec as run, startExec } from './exec';
+import { notRunIn, exec as run, startExec, waitForExitCode } from './exec';
 
 /** A program in a container, attached to a terminal. */
 export interface ContainerTerminal {
@@ -22,6 +22,9 @@ interface TerminalOptions {
    */
   onEnd(exitCode: number | undefined): void;
 }
+
+/** The output also ends if the connection breaks. The program then keeps running, so no exit code will come. ms */
+const EXIT_CODE_MS = 3000;
 
 /** Ends the processes that have a variable in their environment. The engine has no request for ending an exec. */
 const END_MARKED = 'for p in $(grep -ls "$0" /proc/[0-9]*/environ | cut -d/ -f3); do kill "$p"; done';
@@ -45,8 +48,11 @@ export async function openTerminal(
   const end = async () => {
     if (over) return;
     over = true;
-    const state = await exec.inspect().catch((error: unknown) => errorMessage(error));
-    options.onEnd(typeof state === 'string' ? undefined : (state.ExitCode ?? undefined));
+    const abortSignal = AbortSignal.timeout(EXIT_CODE_MS);
+    const code = await waitForExitCode(() => exec.inspect({ abortSignal }), abortSignal).catch(
+      () => undefined,
+    );
+    options.onEnd(code);
   };
   // A character may be split between two chunks.
   const decoder = new TextDecoder();

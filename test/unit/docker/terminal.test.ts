@@ -1,0 +1,28 @@
+import { PassThrough } from 'node:stream';
+import { expect, test } from 'vitest';
+import type { Engine } from '../../../src/docker/engine';
+import { openTerminal } from '../../../src/docker/terminal';
+
+/** Ends the output of a program of which the engine says this many times that it is still running. */
+async function exitCodeAfter(lateAnswers: number): Promise<number | undefined> {
+  const stream = new PassThrough();
+  let asked = 0;
+  const exec = {
+    start: async () => stream,
+    inspect: async () =>
+      asked++ < lateAnswers ? { Running: true, ExitCode: null } : { Running: false, ExitCode: 0 },
+  };
+  const engine = { docker: { getContainer: () => ({ exec: async () => exec }) } } as unknown as Engine;
+  const ended = Promise.withResolvers<number | undefined>();
+  await openTerminal(engine, 'id', ['redis-cli'], { onData: () => {}, onEnd: ended.resolve });
+  stream.end();
+  return ended.promise;
+}
+
+test('a terminal gets the exit code that the engine records only after the output has ended', async () => {
+  expect(await exitCodeAfter(2)).toBe(0);
+});
+
+test('a terminal whose connection broke ends without an exit code, although its program keeps running', async () => {
+  expect(await exitCodeAfter(Number.POSITIVE_INFINITY)).toBeUndefined();
+});

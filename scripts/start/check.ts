@@ -36,7 +36,7 @@ async function look(
       await workbench.treeRow(healthySampleRow).waitFor();
       await workbench.expand(healthySampleRow);
       const dashboard = await webviewHolding(page, '.deck', healthyWithinMs);
-      await dashboard.getByRole('button', { name: 'Stop and Remove' }).waitFor();
+      await dashboard.getByRole('button', { name: 'Stop Traffic' }).waitFor();
       await dashboard
         .locator('.deck')
         .getByText(/[1-9]\d*\/s/)

@@ -2,7 +2,7 @@ import type { Backup } from '../domain/backup';
 import { throwIfCancelled } from '../domain/failure';
 import { text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { ignoreNotFound } from './engine-errors';
+import { engineWords, ignoreNotFound } from './engine-errors';
 import { LABEL, readBackupLabel } from './labels';
 
 export interface VolumeRow {
@@ -38,7 +38,12 @@ export async function createVolume(
 export async function removeVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
   const what = text('Volume {0} could not be removed', name);
   const ask = async (abortSignal: AbortSignal): Promise<void> => {
-    await engine.docker.getVolume(name).remove({ abortSignal });
+    try {
+      await engine.docker.getVolume(name).remove({ abortSignal });
+    } catch (error) {
+      // If another request removes it at the same time, Podman reports an internal error instead of 404.
+      if (!engineWords(error).endsWith('no such volume')) throw error;
+    }
   };
   await request(engine, what, ask, { signal }).catch(ignoreNotFound);
 }

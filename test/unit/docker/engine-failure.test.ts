@@ -9,6 +9,7 @@ import { listTopologyContainers, removeContainer, startContainer } from '../../.
 import type { Engine } from '../../../src/docker/engine';
 import { engineFailure, engineTrouble, isConflict, isNotFound } from '../../../src/docker/engine-errors';
 import { pullImage } from '../../../src/docker/images';
+import { removeVolume } from '../../../src/docker/volumes';
 import { Cancelled, Failure } from '../../../src/domain/failure';
 import { render, text } from '../../../src/domain/text';
 
@@ -93,6 +94,13 @@ test('the words of the engine come without wrapping, the status can still be ask
 
   answer = { status: 304, body: '' };
   await startContainer(engine, 'abc');
+});
+
+test('a volume counts as removed if Podman says that another request has just removed it', async () => {
+  answer = { status: 500, body: '{"message":"no such volume"}' };
+  await expect(removeVolume(engine, 'a')).resolves.toBeUndefined();
+  answer = { status: 500, body: '{"message":"device or resource busy"}' };
+  expect((await failureOf(removeVolume(engine, 'a'))).why).toBe('device or resource busy');
 });
 
 test.each([

@@ -58,10 +58,9 @@ function listClient(candidates: readonly number[], access: Access): Client {
       for (const port of candidates) {
         const found = new Redis(port, HOST, { ...plain, ...access, enableReadyCheck: false });
         found.on('error', ignore);
-        const role = await found
-          .connect()
-          .then(() => Promise.race([found.role(), sleep(500).then(() => undefined)]))
-          .catch(() => undefined);
+        // While Podman starts a container, its port may accept a connection and never reply, so the handshake is limited too.
+        const asked = found.connect().then(() => found.role());
+        const role = await Promise.race([asked, sleep(500).then(() => undefined)]).catch(() => undefined);
         if (Array.isArray(role) && role[0] === 'master') {
           redis = found;
           return;

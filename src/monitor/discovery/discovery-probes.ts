@@ -48,6 +48,8 @@ export class DiscoveryProbes {
   /** One timer per container that waits for another attempt, since their delays differ. */
   readonly #retries = new Set<NodeJS.Timeout>();
   #reading = 0;
+  /** Containers that are due, and wait until fewer are being read. */
+  #queue: DiscoveredContainer[] = [];
   #engine: Engine | undefined;
 
   constructor(options: InquiryOptions) {
@@ -57,6 +59,7 @@ export class DiscoveryProbes {
   /** Sets the engine; undefined for none. Examinations in progress finish without reporting. */
   use(engine: Engine | undefined): void {
     this.#engine = engine;
+    this.#queue = [];
     for (const timer of this.#retries) clearTimeout(timer);
     this.#retries.clear();
   }
@@ -70,16 +73,26 @@ export class DiscoveryProbes {
     const engine = this.#engine;
     if (!engine) return;
     const all = [...cases];
+    this.#queue = [];
     for (const one of all) {
       if (!one.isDue(this.#options.now())) continue;
       // A topology would be reported without its stopped nodes if they had to wait for their turn.
       const isUrgent = all.some((other) => other.runs && areNeighbors(other.row, one.row));
-      if (!isUrgent && this.#reading >= READ_AT_A_TIME) continue;
-      this.#begin(engine, one);
+      if (!isUrgent && this.#reading >= READ_AT_A_TIME) this.#queue.push(one);
+      else this.#begin(engine, one);
     }
   }
 
-  #begin(engine: Engine, one: DiscoveredContainer): void {
+  /** Views do not wait for queued containers: there may be hundreds. */
+  #beginQueued(): void {
+    while (this.#engine && this.#reading < READ_AT_A_TIME) {
+      const one = this.#queue.shift();
+      if (!one) return;
+      if (one.isDue(this.#options.now())) this.#begin(this.#engine, one, { holdsViews: false });
+    }
+  }
+
+  #begin(engine: Engine, one: DiscoveredContainer, { holdsViews = true } = {}): void {
     one.examining = true;
     const tell = () => {
       if (this.#engine === engine) this.#options.onChange();
@@ -88,7 +101,7 @@ export class DiscoveryProbes {
     const hope = new Promise<void>((resolve) => {
       give = resolve;
     });
-    this.#hopeful.add(hope);
+    if (holdsViews) this.#hopeful.add(hope);
     const giveUp = () => {
       give();
       if (this.#hopeful.delete(hope) && this.#hopeful.size === 0) tell();
@@ -97,6 +110,7 @@ export class DiscoveryProbes {
       one.examining = false;
       this.#running.delete(inquiry);
       giveUp();
+      this.#beginQueued();
       if (!this.busy) tell();
     });
     this.#running.add(inquiry);
@@ -110,7 +124,11 @@ export class DiscoveryProbes {
     const late = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, mostMs);
     });
-    await Promise.race([Promise.all(awaited), late]);
+    const finished = async (): Promise<void> => {
+      do await Promise.all(awaited);
+      while (which === 'all' && this.#reading > 0);
+    };
+    await Promise.race([finished(), late]);
     clearTimeout(timer);
     return true;
   }

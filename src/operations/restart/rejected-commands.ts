@@ -9,6 +9,9 @@ import { infoOf } from '../backup/keyspace';
 /** A replica does not have what its master has, so it must not take over. */
 export class ReplicaDiffers extends Failure {}
 
+/** A replica differs because it cannot run some of its master's writes. */
+export class ReplicaRejects extends ReplicaDiffers {}
+
 const COUNTER = 'unexpected_error_replies';
 
 /** Logged for each command that is counted there (networking.c, afterErrorReply). */

@@ -10,7 +10,7 @@ import { removeUnkeptSnapshots } from '../sync-snapshot';
 import { compareReplica } from './compare-replica';
 import { handOver } from './hand-over';
 import { predecessorOf } from './predecessor';
-import { countRejected, lastRejected, ReplicaDiffers } from './rejected-commands';
+import { countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './rejected-commands';
 import { restartNode } from './restart-node';
 import { settledTopology } from './settled-topology';
 
@@ -79,7 +79,7 @@ export async function restartAll(
           });
         const vet = async (): Promise<void> => {
           if ((await countRejected(monitor, step.to)) > 0)
-            throw new ReplicaDiffers(rejecting(step.to, step.node));
+            throw new ReplicaRejects(rejecting(step.to, step.node));
         };
         run.notes.push(...(await handOver(monitor, topology, step, operation, vet)));
         demoted.add(id);
@@ -116,9 +116,10 @@ async function vetReplicas(run: Run, topology: TopologySnapshot): Promise<boolea
       if (!master || pending.has(replica.id)) continue;
       const flaw = await flawOf(run, topology, master, replica);
       if (!flaw) continue;
-      if (recopied.has(replica.id) || (flaw.rejects && (await predecessorOf(engine, topology, replica))))
-        throw flaw.failure;
-      monitor.log.warn(flaw.failure.message);
+      const rejects = flaw instanceof ReplicaRejects;
+      if (recopied.has(replica.id) || (rejects && (await predecessorOf(engine, topology, replica))))
+        throw flaw;
+      monitor.log.warn(flaw.message);
       operation.step(
         text('{0} differs from its master {1}, so it is copying all data again', replica.name, master.name),
       );
@@ -135,16 +136,15 @@ async function flawOf(
   topology: TopologySnapshot,
   master: NodeSnapshot,
   replica: NodeSnapshot,
-): Promise<{ readonly rejects: boolean; readonly failure: ReplicaDiffers } | undefined> {
+): Promise<ReplicaDiffers | undefined> {
   const isNew = uncompared.delete(replica.id);
   const comparison = isNew ? await compareReplica(monitor, master, replica, operation) : undefined;
   const why =
     isNew || (await countRejected(monitor, replica)) > 0 ? await lastRejected(monitor, replica) : undefined;
-  if (why !== undefined)
-    return { rejects: true, failure: new ReplicaDiffers(rejecting(replica, master), { why }) };
+  if (why !== undefined) return new ReplicaRejects(rejecting(replica, master), { why });
   if (comparison?.kind === 'different') {
     const what = text('After its restart, {0} does not have the same data as {1}', replica.name, master.name);
-    return { rejects: false, failure: new ReplicaDiffers(what, { why: comparison.example }) };
+    return new ReplicaDiffers(what, { why: comparison.example });
   }
   if (comparison?.kind === 'unchecked') notes.push(comparison.note);
   if (isNew)
@@ -162,8 +162,9 @@ async function flawOf(
  */
 async function backOut(
   { monitor, initial, operation, pending }: Run,
-  { what, why }: ReplicaDiffers,
+  flaw: ReplicaDiffers,
 ): Promise<Failure> {
+  const { what, why } = flaw;
   const engine = await monitor.connect();
   for (const { id } of initial.nodes.filter((node) => !pending.has(node.id))) {
     const topology = await settledTopology(monitor, initial, pending, NEVER);
@@ -187,7 +188,10 @@ async function backOut(
     .filter(({ id }) => !pending.has(id))
     .map(({ name }) => name);
   const details = { why, remedies: ['showLog' as const] };
-  const advice = text('Stop the programs that send such writes, or choose another image or other settings.');
+  const advice =
+    flaw instanceof ReplicaRejects
+      ? text('Stop the programs that send such writes, or choose another image or other settings.')
+      : text('Choose another image or other settings.');
   return keeping.length === 0
     ? new BackedOut(what, {
         ...details,

@@ -1,11 +1,12 @@
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
-import { render } from '../../../src/domain/text';
+import { render, type Text } from '../../../src/domain/text';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { ownConnection } from '../../../src/operations/node-handle';
+import * as comparison from '../../../src/operations/restart/compare-replica';
 import { compareReplica } from '../../../src/operations/restart/compare-replica';
 import { BackedOut } from '../../../src/operations/restart/restart-all';
 import { pollTopology, work } from '../create/fixture';
@@ -21,6 +22,8 @@ afterEach(async () => {
 const LONG = 240_000;
 
 const replica = (): NodeSnapshot => fixture.dataNodes.find((node) => !isMaster(node)) as NodeSnapshot;
+
+const adviceOf = (failure: unknown): string => render((failure as BackedOut).next as Text);
 
 /** Sends commands to a node until `act` has ended. A node that restarts or is demoted may refuse them. */
 async function whileSending<T>(
@@ -92,11 +95,35 @@ test(
     );
     expect(failure).toBeInstanceOf(BackedOut);
     expect(String(failure)).toMatch(/rejects writes.*syntax error.*'set'/);
+    expect(adviceOf(failure)).toContain('Stop the programs that send such writes');
     await pollTopology(fixture.monitor, fixture.id);
     expect(versions(fixture.get(fixture.id))).toEqual(['valkey 8']);
     expect(fixture.master(fixture.id).id).toBe(master.id);
     expect(fixture.get(fixture.id).unfinishedChange).toBeUndefined();
     await expect.poll(() => fixture.run(replica(), 'GET', 'order')).toBe('paid');
+  },
+  LONG,
+);
+
+test(
+  'a change is taken back if a replica still differs after a new copy, and no rejected writes are blamed',
+  async () => {
+    await fixture.begin('replication', 'redis:8.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
+    const compare = compareReplica;
+    const spy = vi.spyOn(comparison, 'compareReplica').mockImplementation(async (...args) => {
+      await fixture.run(replica(), 'SET', 'stray', '1');
+      return compare(...args);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const failure = await fixture
+      .apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }))
+      .catch((error: unknown) => error);
+    expect(failure).toBeInstanceOf(BackedOut);
+    expect(String(failure)).toMatch(/does not have the same data.*stray/);
+    expect(adviceOf(failure)).toBe(
+      'The change was rolled back, and no data was lost. Choose another image or other settings.',
+    );
+    expect(await fixture.setting('databases')).toEqual(['16', '16']);
   },
   LONG,
 );

@@ -93,7 +93,10 @@ export class CliSession {
     const terminal = await openTerminal(engine, container.id, command, {
       signal: this.#closed.signal,
       onData: (data) => this.#show(data),
-      onEnd: (code) => void this.#end(code),
+      onEnd: (code, error) => {
+        if (error !== undefined) this.options.log.warn(`redis-cli has no exit code: ${errorMessage(error)}`);
+        void this.#end(code);
+      },
     }).catch(async (error: unknown) => {
       await this.#release();
       throw error;

@@ -17,10 +17,10 @@ interface TerminalOptions {
   readonly signal?: AbortSignal;
   onData(text: string): void;
   /**
-   * The program has exited. The exit code is undefined if the engine could not report it. Called once, and not after
-   * close().
+   * The program has exited. The exit code is undefined if the engine could not report it, and `error` then says why.
+   * Called once, and not after close().
    */
-  onEnd(exitCode: number | undefined): void;
+  onEnd(exitCode: number | undefined, error?: unknown): void;
 }
 
 /** The output also ends if the connection breaks. The program then keeps running, so no exit code will come. ms */
@@ -49,10 +49,11 @@ export async function openTerminal(
     if (over) return;
     over = true;
     const abortSignal = AbortSignal.timeout(EXIT_CODE_MS);
-    const code = await waitForExitCode(() => exec.inspect({ abortSignal }), abortSignal).catch(
-      () => undefined,
+    await waitForExitCode(() => exec.inspect({ abortSignal }), abortSignal).then(
+      (code) => options.onEnd(code),
+      (error: unknown) =>
+        options.onEnd(undefined, abortSignal.aborted ? new Error('the engine has not seen it exit') : error),
     );
-    options.onEnd(code);
   };
   // A character may be split between two chunks.
   const decoder = new TextDecoder();

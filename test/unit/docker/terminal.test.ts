@@ -4,7 +4,7 @@ import type { Engine } from '../../../src/docker/engine';
 import { openTerminal } from '../../../src/docker/terminal';
 
 /** Ends the output of a program of which the engine says this many times that it is still running. */
-async function exitCodeAfter(lateAnswers: number): Promise<number | undefined> {
+async function endAfter(lateAnswers: number) {
   const stream = new PassThrough();
   let asked = 0;
   const exec = {
@@ -13,16 +13,19 @@ async function exitCodeAfter(lateAnswers: number): Promise<number | undefined> {
       asked++ < lateAnswers ? { Running: true, ExitCode: null } : { Running: false, ExitCode: 0 },
   };
   const engine = { docker: { getContainer: () => ({ exec: async () => exec }) } } as unknown as Engine;
-  const ended = Promise.withResolvers<number | undefined>();
-  await openTerminal(engine, 'id', ['redis-cli'], { onData: () => {}, onEnd: ended.resolve });
+  const ended = Promise.withResolvers<{ code: number | undefined; error: unknown }>();
+  const onEnd = (code: number | undefined, error: unknown) => ended.resolve({ code, error });
+  await openTerminal(engine, 'id', ['redis-cli'], { onData: () => {}, onEnd });
   stream.end();
   return ended.promise;
 }
 
 test('a terminal gets the exit code that the engine records only after the output has ended', async () => {
-  expect(await exitCodeAfter(2)).toBe(0);
+  expect(await endAfter(2)).toEqual({ code: 0 });
 });
 
-test('a terminal whose connection broke ends without an exit code, although its program keeps running', async () => {
-  expect(await exitCodeAfter(Number.POSITIVE_INFINITY)).toBeUndefined();
+test('a terminal whose connection broke ends without an exit code, and says that its program may still run', async () => {
+  expect(await endAfter(Number.POSITIVE_INFINITY)).toEqual({
+    error: new Error('the engine has not seen it exit'),
+  });
 });

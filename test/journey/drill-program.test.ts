@@ -1,13 +1,16 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import type { Spec } from '../../src/domain/spec';
 import { quickFailover } from '../engine/create/fixture';
+import { projectDir } from '../lab/paths';
 import { Dashboard } from './dashboard';
 import { firstShard } from './handover';
 import { type JourneyContext, journey } from './journey';
-import { clipboard, readableTerminal, seeTerminal } from './text';
-import { seeRow } from './tree';
+import { clipboard, readableTerminal, renderedDocument, seeTerminal } from './text';
+import { rowOf, seeRow } from './tree';
 
 const OPTIONS = { settings: readableTerminal, viewport: { width: 1440, height: 900 } };
 
@@ -23,6 +26,7 @@ async function begin({ workbench, testbed, editor }: JourneyContext, changes: Pa
   await dashboard.health('3 of 3 sentinels agree').waitFor();
   const pidFile = join(folder, 'pid');
   return {
+    name: topology.name,
     dashboard,
     master: firstShard(topology)[0].name,
     write: (name: string, content: string) => writeFileSync(join(folder, name), content),
@@ -151,4 +155,54 @@ journey(
     await picture('4-compare');
   },
   { ...OPTIONS, settings: { ...readableTerminal, 'workbench.colorTheme': 'Dark Modern' } },
+);
+
+journey(
+  'the tutorial’s server fails a drill through an endpoint, passes with the advised line, and is checked for a cluster',
+  'tutorial',
+  async (me) => {
+    const { editor, workbench, testbed, picture } = me;
+    const { quickInput } = workbench;
+    const { name, dashboard, master, write, drillMyProgram } = await begin(me);
+    const port = String(testbed.ports().firstPort);
+    const server = readFileSync(join(projectDir, 'docs/examples/server.js'), 'utf8').replaceAll('3000', port);
+    write('server.js', server);
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect', 'Open Endpoint');
+    const opened = await workbench.notification('forwards connections to the current master').textContent();
+    const env = { ...process.env, REDIS_URL: `redis://${/127\.0\.0\.1:\d+/.exec(opened ?? '')}` };
+    await workbench.clearNotifications();
+
+    await drillMyProgram();
+    await quickInput.step('Command that starts your program');
+    await quickInput.answer('node server.js');
+    await quickInput.step('URL to request');
+    await quickInput.answer(`http://localhost:${port}/`);
+    await quickInput.choose('Freeze it');
+    await quickInput.choose('Keep them');
+    await workbench.answerDialog(`Freeze ${master}`, 'Start');
+    const headline = (says: RegExp) => dashboard.report.getByRole('heading', { name: says });
+    await headline(/hung for \d+ s and .*lost/).waitFor({ timeout: 120_000 });
+    await picture('1-failed');
+    const fix = await dashboard.report.locator('.fix code').first().textContent();
+    expect(fix).toBe('socketTimeout: 2000');
+
+    write('server.js', server.replace("'counter',", `'counter', ${fix},`));
+    await dashboard.inReport('Run Again').click();
+    await workbench.answerDialog('“node server.js” is started', 'Start');
+    await headline(/came back after .+ and lost no writes/).waitFor();
+    expect(await dashboard.report.locator('.grade').textContent()).toContain('Passed');
+    await picture('2-passed');
+
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect', 'Check Cluster Readiness…');
+    await workbench.notification(`Recording what programs send to ${name}`).waitFor();
+    const program = spawn(process.execPath, ['server.js'], { cwd: editor.server.profile.workspaceDir, env });
+    onTestFinished(() => void program.kill());
+    await once(program.stdout, 'data');
+    expect(await (await fetch(`http://localhost:${port}/`)).text()).toContain('You are visitor');
+    await workbench.statusBarItem(`Recording ${name}: 4 commands`).click();
+    const report = await renderedDocument(workbench, 'Not ready for a cluster');
+    expect(await report.textContent()).toContain('{visits}:total');
+    await picture('3-cluster-check');
+  },
+  { ...OPTIONS, tags: ['release'], timeout: 360_000 },
 );

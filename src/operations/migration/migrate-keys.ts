@@ -124,8 +124,9 @@ export function differs(
     text('Key {0} has different values on {1} and {2}', printableKey(key), source.name, target.name),
     {
       next: text(
-        'Clients see the value that is on {0}. Delete the key on the node that has the wrong value, then continue.',
+        'Clients see the value that is on {0}. To keep it, send ASKING and then DEL for the key to {1}, over one connection. Without ASKING, the DEL is redirected and deletes the value on {0}. To keep the value on {1} instead, send DEL to {0}. Then continue.',
         source.name,
+        target.name,
       ),
       remedies: ['openDashboard', 'showLog'],
     },

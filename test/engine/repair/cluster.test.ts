@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { putFiles, readFile } from '../../../src/docker/files';
+import { type Failure, failureSentence } from '../../../src/domain/failure';
 import type { Repair } from '../../../src/domain/repair/repair';
 import type { Conflict } from '../../../src/domain/repair/repair-plan';
 import { keySlot } from '../../../src/domain/slots/key-slot';
@@ -151,6 +152,26 @@ test.each(['owner', 'other'] as const)(
   },
   60_000,
 );
+
+test('the advice for a key with two values keeps the one that clients see', async () => {
+  const key = 'contested-by-hand';
+  const owner = ownerOf(keySlot(key));
+  const [other] = others(owner);
+  if (!other) throw new Error('three masters');
+  await say(owner, 'SET', key, 'one');
+  await stray(other, owner, key, 'two');
+  await say(other, 'CLUSTER', 'SETSLOT', String(keySlot(key)), 'IMPORTING', clusterId(owner));
+  repairer.decide = async () => 'leave';
+  const failure = await repairer.repair(id, await repairOf('open-slots')).catch((error: Failure) => error);
+  expect(failureSentence(failure as Failure)).toContain(
+    `To keep it, send ASKING and then DEL for the key to ${other.name}, over one connection.`,
+  );
+  const connection = await fixture.monitor.connectionTo(other.id);
+  expect(await connection.batch([['ASKING'], ['DEL', key]])).toEqual(['OK', 1]);
+  await repairer.repair(id, await repairOf('open-slots'));
+  expect(await say(owner, 'GET', key)).toBe('one');
+  await well();
+}, 60_000);
 
 test.each(['owner', 'other'] as const)(
   'no copy of a key is deleted once another operation may have taken over (%s)',

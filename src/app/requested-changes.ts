@@ -16,10 +16,15 @@ export const CREATION_FIELDS: readonly string[] = ['name', 'firstPort', 'firstSe
 /** A request to make a topology match its file. */
 export const fileRequest = (fields: TopologyFields): ApplyRequest => ({ fields, omitted: 'default' });
 
-/** A request to change some fields and keep the others. @throws Failure for a field that would have no effect */
-export function changeRequest(fields: TopologyFields): ApplyRequest {
+/**
+ * A request to change some fields and keep the others.
+ * @param options `forCopy` allows ports, which a new topology can have
+ * @throws Failure for a field that would have no effect
+ */
+export function changeRequest(fields: TopologyFields, { forCopy = false } = {}): ApplyRequest {
+  const refused = CREATION_FIELDS.filter((field) => !(forCopy && field.endsWith('Port')));
   // Callers without types may pass anything, which the planner reports.
-  const fixed = CREATION_FIELDS.find((field) => fields?.[field] !== undefined);
+  const fixed = refused.find((field) => fields?.[field] !== undefined);
   if (fixed) throw new Failure(text('“{0}” can only be set when a topology is created', fixed));
   return { fields, omitted: 'keep' };
 }

@@ -86,8 +86,11 @@ export function addCommands(program: Command): void {
     );
 }
 
-const optionsRequest = ({ image, masters, replicas, sentinels, set }: ApplyOptions): ApplyRequest =>
-  changeRequest({ ...normalizeFields({ image, masters, replicas, sentinels }), ...set });
+const optionsRequest = ({ image, masters, replicas, sentinels, set, copyTo }: ApplyOptions): ApplyRequest =>
+  changeRequest(
+    { ...normalizeFields({ image, masters, replicas, sentinels }), ...set },
+    { forCopy: copyTo !== undefined },
+  );
 
 async function changeByName(invocation: Invocation, name: string, options: ApplyOptions): Promise<Change> {
   if (options.to !== undefined) throw new Failure(text('--to needs a topology file'));
@@ -95,7 +98,10 @@ async function changeByName(invocation: Invocation, name: string, options: Apply
   const topology = await topologyFor(invocation, name);
   const { shape } = normalizeFields(fields);
   const clients = shape === topology.shape ? {} : usualClients(shape, invocation.options.engine);
-  return { topology, request: changeRequest({ ...clients, ...fields }) };
+  return {
+    topology,
+    request: changeRequest({ ...clients, ...fields }, { forCopy: options.copyTo !== undefined }),
+  };
 }
 
 async function changeByFile(invocation: Invocation, path: string, options: ApplyOptions): Promise<Change> {

@@ -19,6 +19,8 @@ export interface HandMade {
   readonly users: ReadonlyMap<string, readonly string[]>;
   /** Names of the settings and users that a copy does not get. */
   readonly left: readonly string[];
+  /** Our own users whose rules are not the standard ones: they were changed, or written for another version. */
+  readonly otherRules: readonly string[];
 }
 
 /** These depend on the shape, size or login of a topology, so they could cost a copy its data, or lock us out of it. */
@@ -43,7 +45,8 @@ export async function readHandMade(
     new Map<string, readonly string[]>(),
     new Set<string>(),
   ];
-  if (!spec || !masters[0]) return { config, users, left: [] };
+  const otherRules = new Set<string>();
+  if (!spec || !masters[0]) return { config, users, left: [], otherRules: [] };
   const requested = changedDirectives(spec, wanted);
   try {
     const described = await describedSettings(monitor, topology, spec, masters[0], signal);
@@ -65,6 +68,7 @@ export async function readHandMade(
       for (const name of differingUsers(running, described)) {
         const rules = running.users?.get(name);
         if (rules && !described.users?.has(name)) users.set(name, rules);
+        else if (rules && spec.auth === 'users') otherRules.add(name);
         else left.add(aclEntry(name));
       }
     }
@@ -72,7 +76,7 @@ export async function readHandMade(
     throw explained(text('The settings of {0} could not be read', topology.name), error);
   }
   for (const name of left) config.delete(name);
-  return { config, users, left: [...left] };
+  return { config, users, left: [...left], otherRules: [...otherRules] };
 }
 
 /**
@@ -122,6 +126,15 @@ export async function copyHandMade(
       : []),
     ...(left.size > 0
       ? [text('These manual changes on {0} were not copied: {1}.', source.name, [...left].join(', '))]
+      : []),
+    ...(handMade.otherRules.length > 0 && copy.spec?.auth === 'users'
+      ? [
+          text(
+            'In the copy, these users have the standard ACL rules and not those that they have on {0}: {1}.',
+            source.name,
+            handMade.otherRules.join(', '),
+          ),
+        ]
       : []),
   ];
 }

@@ -1,8 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { dataSet } from '../../oracle/data-set';
 import { dataPorts } from '../../oracle/round-trip';
 import { writeData } from '../../oracle/servers';
 import { savedVolumes } from '../backup/remains';
+import { backupsOf } from '../restart/checked-data';
 import { cli, start, succeed } from './command-line';
 import { type ProjectFile, ProjectFolder } from './project-folder';
 
@@ -113,4 +115,19 @@ test('a copy keeps the password and the master name that programs use', async ()
     REDIS_PASSWORD: 'known-to-programs',
     REDIS_SENTINEL_MASTER: spec.name,
   });
+});
+
+test('a copy gets the ports that are asked for, and other ACL rules of our users are not called manual', async () => {
+  const spec = await fixture.spec('replication', 'redis:7.0', { auth: 'users', replicas: 0 });
+  await fixture.create(spec);
+  await apply(spec.name, '--image', 'redis:8.0');
+  for (const id of await backupsOf(fixture, await project.look(spec.name)))
+    await deleteBackup(await fixture.engine(), id);
+  const { name, firstPort } = await fixture.spec('replication', 'redis:8.0');
+  const ports = ['--set', `firstPort=${firstPort}`];
+  expect(await refusal(spec.name, ...ports)).toContain('can only be set when a topology is created');
+  const said = await succeed('apply', spec.name, ...ports, '--copy-to', name);
+  expect((await project.look(name)).nodes.map(({ port }) => port)).toEqual([firstPort]);
+  expect(said).toContain(`the standard ACL rules and not those that they have on ${spec.name}: app`);
+  expect(said).not.toContain('manual');
 });

@@ -56,7 +56,8 @@ export class Failure extends Error {
 /** A failure in one line: what failed, the cause in its original wording, and what to do next. */
 export function failureSentence(failure: Failure, translate?: Translate): string {
   const what = render(failure.what, translate);
-  const sentence = failure.why ? `${withoutStop(what)}: ${failure.why}` : what;
+  const lead = /[?？]$/u.test(what) ? what : `${withoutStop(what)}:`;
+  const sentence = failure.why ? `${lead} ${failure.why}` : what;
   return failure.next ? `${withoutStop(sentence)}. ${render(failure.next, translate)}` : sentence;
 }
 

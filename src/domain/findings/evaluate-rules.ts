@@ -279,7 +279,7 @@ export function evaluateRules(
       const { severity = rule.severities[0] } = found;
       findings.push({
         ...found,
-        evidence: withStoppedNodes(found, snapshot),
+        evidence: withoutRepeats(withStoppedNodes(found, snapshot)),
         severity,
         id,
         rule: rule.id,
@@ -292,6 +292,12 @@ export function evaluateRules(
     since: seen,
   };
 }
+
+/** A rule that compares pairs of nodes quotes a node once for each pair. */
+const withoutRepeats = (lines: Match['evidence']): Match['evidence'] =>
+  lines.filter(
+    (line, i) => lines.findIndex(({ node, words }) => node === line.node && words === line.words) === i,
+  );
 
 /** If starting nodes would help, that they are stopped is evidence too. */
 function withStoppedNodes({ evidence, remedy }: Match, { nodes }: TopologySnapshot): Match['evidence'] {

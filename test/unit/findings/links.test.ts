@@ -169,6 +169,14 @@ test('in a chain, only the first broken link is a cause', () => {
   expect(alarms(t)).toEqual([expect.stringContaining('link-wrong-port: n1')]);
 });
 
+test('a finding about several pairs of nodes quotes each node once', () => {
+  const access = { unnamed: 'password', users: ['default'] } as const;
+  const locked = withConfig({ access, masterLogin: { user: undefined } });
+  const t = changed(watched(), { n0: withConfig({ access }), n1: locked, n2: locked });
+  const quoted = findingsOf(t).find(({ rule }) => rule === 'failover-login')?.evidence ?? [];
+  expect(quoted.filter(({ node }) => node === 'n0')).toHaveLength(1);
+});
+
 test('a replica must not require more replicas than a failover leaves', () => {
   const requiring = (minReplicasToWrite: number) =>
     alarms({ ...changed(watched(), { n1: withConfig({ minReplicasToWrite }) }), origin: 'discovered' });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/failure';
+import { Failure, failureSentence } from '../../../src/domain/failure';
 import { type ConfigSource, lastingEdits } from '../../../src/domain/repair/lasting-edits';
 import { planRepair } from '../../../src/domain/repair/plan-repair';
 import { recheck } from '../../../src/domain/repair/remaining';
@@ -7,7 +7,7 @@ import type { Repair } from '../../../src/domain/repair/repair';
 import { type RepairPlan, shownStep } from '../../../src/domain/repair/repair-plan';
 import { chooseStrategy, type StrategyChoice, StrategyNeeded } from '../../../src/domain/repair/strategy';
 import type { TopologySnapshot, UnreachableReason } from '../../../src/domain/snapshot';
-import { render } from '../../../src/domain/text';
+import { render, text } from '../../../src/domain/text';
 import { replica } from '../domain/observed';
 import {
   answering,
@@ -128,4 +128,9 @@ describe('the line to change', () => {
   test('is omitted if the file is right', () => {
     expect(editsOf(repoint, '', 'replicaof 10.0.0.2 6379')).toEqual([]);
   });
+});
+
+test('the strategies follow a question without a colon', () => {
+  const needed = new StrategyNeeded(text('Finish or undo?'), [{ name: 'finish', label: text('Finish') }]);
+  expect(failureSentence(needed)).toBe('Finish or undo? finish (Finish)');
 });

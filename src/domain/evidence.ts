@@ -13,6 +13,8 @@ export interface NodeEvidence {
   readonly persistenceAtStart?: Persistence | undefined;
   /** Whether its command and configuration file are known to name no master. Read if it has lost its master. */
   readonly startsAsMaster?: boolean | undefined;
+  /** For a master: the server that its command or file tells it to replicate. */
+  readonly followsAtStart?: { readonly ip: string; readonly port: number } | undefined;
   /** A data node's configuration; undefined if it was not asked or refused. */
   readonly config?: ConfigEvidence | undefined;
   /**

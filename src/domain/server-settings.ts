@@ -95,10 +95,11 @@ const IDENTITY = [
   /^tls-.*-(file|file-pass|dir)$/,
 ];
 
+export const isIdentitySetting = (name: string): boolean => IDENTITY.some((pattern) => pattern.test(name));
+
 /** Settings that mean nothing on another node: its identity, and which master it follows with which login. */
 export const isOwnSetting = (name: string): boolean =>
-  IDENTITY.some((pattern) => pattern.test(name)) ||
-  /^(replicaof|slaveof|(master|primary)(auth|user))$/.test(name);
+  isIdentitySetting(name) || /^(replicaof|slaveof|(master|primary)(auth|user))$/.test(name);
 
 export const turnsPersistenceOff = (name: string, value: string): boolean =>
   (name === 'appendonly' && value === 'no') || (name === 'save' && value === '');
@@ -109,7 +110,7 @@ const INDIVIDUAL =
 
 /** Whether a new node keeps its own value of a setting instead of taking that of its peers. */
 export function keepsOwnValue(name: string, peers: readonly ServerSettings[]): boolean {
-  if (IDENTITY.some((pattern) => pattern.test(name))) return true;
+  if (isIdentitySetting(name)) return true;
   return INDIVIDUAL.test(name) && new Set(peers.map(({ config }) => config?.get(name))).size > 1;
 }
 

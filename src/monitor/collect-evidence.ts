@@ -111,6 +111,7 @@ export async function gatherEvidence(
     writesPaused,
     client,
     startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
+    followsAtStart: isMaster ? startup?.follows : undefined,
     persistenceAtStart: isMaster ? startup?.persistence : undefined,
     container: inspected && containerEvidence(inspected, round.holders),
     sharesContainerWith: serversBeside(node, round.allNodes).map(({ name }) => name),

@@ -13,7 +13,7 @@ import { hasFixedAddress, networksOf } from '../findings/containers';
 import { namesOf } from '../findings/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { containerOf, nodeAt, observedRole } from '../topology';
+import { containerOf, nodeAt, observedRole, rootMaster } from '../topology';
 import { userAction } from '../user-actions';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
@@ -65,7 +65,7 @@ export function planFixAddress(
     return meet.kind === 'repair' ? meet : noRepair(text('Their addresses are already fixed.'));
   const network = loose.flatMap((n) => networksOf(n) ?? []).find((name) => unfixable.includes(name));
   const refusal =
-    lossByRecreation(loose) ??
+    lossByRecreation(loose, snapshot) ??
     (network === undefined
       ? undefined
       : noRepair(
@@ -200,7 +200,7 @@ export function planPublishPort(
   const members = clusteredIn(snapshot);
   const data = snapshot.shape === 'cluster' ? snapshot.nodes : wanted;
   const hidden = wanted.filter((n) => n.container?.publishedPort === undefined);
-  const obstacle = recreationObstacle(wanted, snapshot) ?? lossByRecreation(hidden);
+  const obstacle = recreationObstacle(wanted, snapshot) ?? lossByRecreation(hidden, snapshot);
   if (obstacle) return obstacle;
   const other = data.find(
     (n) => n.container?.publishedPort !== undefined && n.container?.publishedPort !== n.port,
@@ -278,7 +278,7 @@ const BACK_MS = 60_000;
 export function planRecreate(repair: Recreation, snapshot: TopologySnapshot): Planned {
   const ids = repair.kind === 'moveSentinelFile' ? repair.sentinels : repair.nodes;
   const nodes = snapshot.nodes.filter((n) => ids.includes(n.id));
-  const obstacle = recreationObstacle(nodes, snapshot) ?? lossByRecreation(nodes);
+  const obstacle = recreationObstacle(nodes, snapshot) ?? lossByRecreation(nodes, snapshot);
   if (obstacle) return obstacle;
   return plan(
     repair,
@@ -310,8 +310,19 @@ function recreationObstacle(
 }
 
 /** Why these nodes' containers must not be re-created: data would be deleted. Undefined if none would. */
-function lossByRecreation(nodes: readonly NodeSnapshot[]): NoRepair | undefined {
-  for (const { name, evidence } of nodes) {
+function lossByRecreation(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NoRepair | undefined {
+  for (const node of nodes) {
+    const { name, evidence } = node;
+    const follows = evidence?.followsAtStart;
+    if (follows && maySendOtherData(nodeAt(snapshot, follows.ip, follows.port), node, snapshot))
+      return noRepair(
+        text(
+          '{0} is a master, but it starts as a replica of {1}, which could replace its data',
+          name,
+          `${follows.ip}:${follows.port}`,
+        ),
+        text('Back up its data, then remove replicaof from its command or configuration file.'),
+      );
     if (evidence?.container?.deletedOnceStopped)
       return noRepair(
         text(
@@ -328,6 +339,17 @@ function lossByRecreation(nodes: readonly NodeSnapshot[]): NoRepair | undefined 
       );
   }
   return undefined;
+}
+
+/** A replica of the restarted master has lost its link, and so refuses to be replicated. An unknown server may not. */
+function maySendOtherData(
+  upstream: NodeSnapshot | undefined,
+  master: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): boolean {
+  if (!upstream) return true;
+  const root = rootMaster(upstream, snapshot);
+  return root !== undefined && root.id !== master.id;
 }
 
 function recreation(n: NodeSnapshot, change: ContainerChange): RepairStep {
@@ -432,7 +454,7 @@ export function planLoadModulesOnce(
 ): Planned {
   const named = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
   const affected = named.filter((n) => n.evidence?.modules);
-  const obstacle = recreationObstacle(named, snapshot) ?? lossByRecreation(affected);
+  const obstacle = recreationObstacle(named, snapshot) ?? lossByRecreation(affected, snapshot);
   if (obstacle) return obstacle;
   if (affected.length === 0)
     return noRepair(text('There is nothing to repair: these nodes do not load any module twice.'));

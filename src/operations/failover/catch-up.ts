@@ -8,6 +8,8 @@ import type { FailoverNode } from '../node-handle';
 import { rest } from '../wait';
 import { pauseWrites, type WritePause } from './pause-writes';
 
+type Replica = Pick<FailoverNode, 'name' | 'connection'>;
+
 interface ReplicaPosition {
   readonly linked: boolean;
   readonly replicationId: string;
@@ -16,7 +18,7 @@ interface ReplicaPosition {
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-async function standingOf(replica: FailoverNode, timeoutMs: number): Promise<ReplicaPosition> {
+async function standingOf(replica: Replica, timeoutMs: number): Promise<ReplicaPosition> {
   const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
   return {
     linked: info.get('role') === 'slave' && info.get('master_link_status') === 'up',
@@ -30,8 +32,8 @@ async function standingOf(replica: FailoverNode, timeoutMs: number): Promise<Rep
  * @param forMs how long to wait, in ms; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
-async function waitUntilCaughtUp(
-  replica: FailoverNode,
+export async function waitUntilCaughtUp(
+  replica: Replica,
   goal: { readonly offset: number; readonly replicationId: string },
   forMs: number,
 ): Promise<string | undefined> {

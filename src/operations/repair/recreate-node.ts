@@ -7,12 +7,7 @@ import { copyFile, putFiles, readFile } from '../../docker/files';
 import { exitReport } from '../../docker/logs';
 import { type ContainerDifference, type Replacement, replaceContainer } from '../../docker/replace-container';
 import { isBelow } from '../../domain/evidence';
-import {
-  holdCommands,
-  nodeRef,
-  type RedisCommand,
-  replicaOfCommand,
-} from '../../domain/failover/failover-plan';
+import { holdCommands, type RedisCommand } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
 import { shortContainerId } from '../../domain/format';
 import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
@@ -21,7 +16,7 @@ import { holdForStop, STOPPED_MS } from '../../domain/repair/containers';
 import type { RecreateStep } from '../../domain/repair/repair-plan';
 import { moveSentinelFile } from '../../domain/repair/sentinels';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { text } from '../../domain/text';
+import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, Provisioner, ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
@@ -29,7 +24,12 @@ import { ServerError } from '../../redis/reply';
 import { SERVER_GID, SERVER_UID } from '../create/inspect-image';
 import { pauseWrites, type WritePause } from '../failover/pause-writes';
 import { explained, ownConnection } from '../node-handle';
+import { waitUntilLoaded } from '../restart/wait-until-loaded';
+import { readSettings } from '../server-settings';
 import { NotYet, waitUntil } from '../wait';
+import { ReplicaHold } from './hold-back-replicas';
+import { keepSettings } from './keep-settings';
+import { restoreRole } from './restore-role';
 
 /** The folder that official images assign to the server's user. */
 const OWN_FOLDER = '/data';
@@ -40,6 +40,7 @@ const FILE = 'sentinel.conf';
  * Replaces a node's container by a new one with the same data. No acknowledged write is lost, even on failure or
  * cancellation: the data is saved first, and the old container is kept until the new one responds, or takes its place
  * again if the new one cannot have accepted writes.
+ * @param remarks gets what the result has to mention, also after a failure
  * @throws Failure, Cancelled
  */
 export async function recreateNode(
@@ -47,17 +48,38 @@ export async function recreateNode(
   topology: TopologySnapshot,
   step: RecreateStep,
   operation: OperationContext,
+  remarks: Text[],
 ): Promise<void> {
   const engine = await monitor.connect();
   const node = topology.nodes.find((n) => n.id === step.node.id);
   if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
-  await replaceNode(monitor, topology.id, node, await changesFor(engine, node, step), operation);
+  const changes = await changesFor(engine, node, step);
+  const settings =
+    node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;
+  const hold = new ReplicaHold(monitor, topology, node);
+  try {
+    const beforeStop = (): Promise<void> => hold.begin(operation);
+    const newId = await replaceNode(monitor, topology, node, { ...changes, beforeStop }, operation);
+    if (!settings) return;
+    await waitUntilLoaded(monitor, node, newId);
+    remarks.push(...(await keepSettings(monitor, node, settings)));
+  } catch (error) {
+    // The old container may have been started again, which loses the same settings.
+    if (settings && !(error instanceof LockLost))
+      await keepSettings(monitor, node, settings).then(
+        (refused) => remarks.push(...refused),
+        (failed: unknown) => monitor.log.warn(`the settings of ${node.name}: ${errorMessage(failed)}`),
+      );
+    throw error;
+  } finally {
+    remarks.push(...(await hold.end()));
+  }
 }
 
 /** {@link recreateNode} with any changes. @returns the id of the new container @throws Failure, Cancelled */
 export async function replaceNode(
   monitor: Provisioner,
-  topologyId: string,
+  topology: TopologySnapshot,
   node: NodeSnapshot,
   changes: Changes,
   operation: OperationContext,
@@ -65,7 +87,7 @@ export async function replaceNode(
   const engine = await monitor.connect();
   try {
     const replacement = await saveBeforeStop(monitor, node, operation, (beforeStop) =>
-      answeringReplacement(monitor, engine, topologyId, node, changes, beforeStop, operation.signal),
+      answeringReplacement(monitor, engine, topology, node, changes, beforeStop, operation.signal),
     );
     await replacement.commit();
     return replacement.id;
@@ -77,7 +99,7 @@ export async function replaceNode(
 async function answeringReplacement(
   monitor: Provisioner,
   engine: Engine,
-  topologyId: string,
+  topology: TopologySnapshot,
   node: NodeSnapshot,
   { difference, fill, beforeStop, undo, confirm }: Changes,
   proveSaved: () => Promise<void>,
@@ -89,7 +111,7 @@ async function answeringReplacement(
     await fill(newId, filling);
   };
   const oldIsBack = async (error: unknown): Promise<never> => {
-    if (!(error instanceof LockLost)) await returned(monitor, topologyId, node);
+    if (!(error instanceof LockLost)) await returned(monitor, topology, node);
     throw error;
   };
   const replacement = await replaceContainer(
@@ -106,7 +128,7 @@ async function answeringReplacement(
   ).catch(oldIsBack);
   try {
     // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
-    await awaitServer(monitor, topologyId, node, replacement.id);
+    await awaitServer(monitor, topology, node, replacement.id);
     await confirm?.(replacement.id);
     return replacement;
   } catch (error) {
@@ -129,9 +151,9 @@ async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId:
  * Waits for the restored old container, which may have forgotten whose replica it was. Errors are only logged: the
  * original failure is more important.
  */
-async function returned(monitor: NodeControl, topologyId: string, node: NodeSnapshot): Promise<void> {
+async function returned(monitor: NodeControl, topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
   if (node.container?.state !== 'running') return;
-  await awaitServer(monitor, topologyId, node, containerOf(node).id).catch((error: unknown) =>
+  await awaitServer(monitor, topology, node, containerOf(node).id).catch((error: unknown) =>
     monitor.log.warn(`${node.name} after its return: ${errorMessage(error)}`),
   );
 }
@@ -260,13 +282,12 @@ const volumeName = (node: NodeSnapshot) =>
 const UP_MS = 90_000;
 
 /**
- * Waits for the server in a node's new container. A server without a configuration file comes back as a master, so it
- * is told whose replica it was. Not cancellable: the node must not stay missing.
+ * Waits for the server in a node's new container, and restores its role. Not cancellable: the node must not stay missing.
  * @throws Failure
  */
 async function awaitServer(
   monitor: NodeControl,
-  topologyId: string,
+  topology: TopologySnapshot,
   node: NodeSnapshot,
   containerId: string,
 ): Promise<void> {
@@ -276,7 +297,7 @@ async function awaitServer(
       try {
         // Fails while the engine is away for a moment, which says nothing about the server.
         await monitor.relist();
-        const now = monitor.store.get(topologyId)?.nodes.find((n) => n.container?.id === containerId);
+        const now = monitor.store.get(topology.id)?.nodes.find((n) => n.container?.id === containerId);
         if (!now) return new NotYet(`${node.name}: its new container is not listed`);
         const exit = await exitReport(await monitor.connect(), containerId);
         if (exit !== undefined) return new Failure(text('{0}: its server exited', node.name), { why: exit });
@@ -284,12 +305,7 @@ async function awaitServer(
         const role = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
         const [reply] = await connection.batch(role, 2000);
         if (reply instanceof Error) return new NotYet(`${node.name}: ${reply.message}`);
-        const was = node.answer.kind === 'data' && !node.answer.cluster ? node.answer.replication : undefined;
-        const is = Array.isArray(reply) ? reply[0] : undefined;
-        if (was?.role === 'replica' && is === 'master')
-          await connection.run(
-            replicaOfCommand({ ...nodeRef(node), ip: was.masterHost, port: was.masterPort }),
-          );
+        await restoreRole(monitor, topology, node, connection, reply);
         return true;
       } catch (error) {
         return new NotYet(`${node.name}: ${errorMessage(error)}`);

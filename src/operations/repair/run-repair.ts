@@ -154,7 +154,7 @@ async function doStep(
       return;
     }
     case 'recreate':
-      return recreateNode(monitor, topology, step, operation);
+      return recreateNode(monitor, topology, step, operation, remarks);
     case 'join':
       return joinNetwork(monitor, topology, step, operation);
     case 'renewCertificates':

@@ -3,13 +3,11 @@ import { nameBefore } from '../../docker/container-row';
 import { listTopologyContainers, removeContainer, renameContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files';
-import { exitReport } from '../../docker/logs';
 import type { ContainerDifference } from '../../docker/replace-container';
 import { DATA_DIR } from '../../domain/create/plan-topology';
 import { holdCommands } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure } from '../../domain/failure';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
-import { parseInfo } from '../../domain/parse/info';
 import { holdForStop, STOPPED_MS } from '../../domain/repair/containers';
 import { isDataNode, type NodeChange, needsImage } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
@@ -17,14 +15,12 @@ import { EMPTY_SNAPSHOT } from '../../domain/sync-snapshot';
 import { text } from '../../domain/text';
 import { containerOf, masterOf } from '../../domain/topology';
 import { isDouble } from '../../monitor/discovery/discovery';
-import type { NodeControl, Provisioner, ServerAccess } from '../../monitor/roles';
+import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
 import { serverStartOf } from '../create/inspect-image';
 import { roleOf } from '../node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
 import { imageIdOf, runningImage } from '../running-image';
-import { LOADED_MS } from '../temporary-server';
-import { NotYet, waitUntil } from '../wait';
 import {
   compactAppendOnlyFile,
   type KeysToLoad,
@@ -43,6 +39,7 @@ import {
 } from './node-config';
 import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
 import { countRejected, lastRejected } from './rejected-commands';
+import { waitUntilLoaded } from './wait-until-loaded';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
 const BEFORE = '.topology-conf-before';
@@ -133,10 +130,10 @@ export async function restartNode(
       await putFiles(engine, newId, DATA_DIR, [...configFiles(node, after), ...discarded]);
     },
     undo: async () => before && putFiles(engine, oldId, DATA_DIR, configFiles(node, before)),
-    confirm: (newId) => untilLoaded(monitor, node, newId),
+    confirm: (newId) => waitUntilLoaded(monitor, node, newId),
   };
   // The container is replaced even if only a setting changes, so that rollback and recovery need only one code path.
-  const newId = await replaceNode(monitor, topology.id, node, changes, { ...operation, signal: NEVER });
+  const newId = await replaceNode(monitor, topology, node, changes, { ...operation, signal: NEVER });
   // A replica is compared with its master instead, and may be receiving a snapshot under the same name.
   if (!dump || master) return;
   const why =
@@ -178,23 +175,6 @@ async function assertRoles(
       why: `${master.name}: ${ofMaster}; ${replica.name}: ${ofReplica}`,
       remedies: ['retry'],
     });
-}
-
-/** A server responds while it loads its data, and may still exit over it. */
-async function untilLoaded(monitor: NodeControl, node: NodeSnapshot, containerId: string): Promise<void> {
-  const hasLoaded = async (): Promise<true | NotYet> => {
-    const exit = await exitReport(await monitor.connect(), containerId);
-    if (exit !== undefined) throw new Failure(text('{0}: its server exited', node.name), { why: exit });
-    return (await monitor.connectionTo(node.id)).run(['INFO']).then(
-      (info) => parseInfo(String(info)).get('loading') !== '1' || new NotYet('loading:1'),
-      (error: unknown) => new NotYet(errorMessage(error)),
-    );
-  };
-  await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {
-    signal: NEVER,
-    timeoutMs: LOADED_MS,
-    everyMs: 200,
-  });
 }
 
 /**

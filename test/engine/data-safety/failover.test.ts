@@ -266,7 +266,7 @@ onServers('redis:8.0', (image) => {
       throw new Error('the engine is away');
     };
     try {
-      const recreated = recreateNode(monitor, t, recreation(headOf(t)), work());
+      const recreated = recreateNode(monitor, t, recreation(headOf(t)), work(), []);
       if (ms === 0) await recreated;
       else await expect(recreated).rejects.toThrow('has not responded yet');
     } finally {
@@ -289,7 +289,7 @@ onServers('redis:8.0', (image) => {
       await fixture.run(master, 'CLIENT', 'UNPAUSE');
       await put(master, 100);
     };
-    await recreateNode(fixture.monitor, t, recreation(master), { ...work(), proveLock });
+    await recreateNode(fixture.monitor, t, recreation(master), { ...work(), proveLock }, []);
     expect(stoodStill).toBe(true);
     await keepsAll(t);
   });
@@ -318,7 +318,7 @@ test('a recreated server that exits is reported at once, in its own words', asyn
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');
   execFileSync('docker', ['exec', containerOf(replica).id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
-  await expect(recreateNode(fixture.monitor, t, recreation(replica), work())).rejects.toThrow(
+  await expect(recreateNode(fixture.monitor, t, recreation(replica), work(), [])).rejects.toThrow(
     'Bad directive',
   );
 });

@@ -121,8 +121,11 @@ test('when the new container cannot be started, the old one is back under its na
   const taken = `127.0.0.1:${portOfB}:6379`;
   await hand.run('intruder', '--net', network, '-p', taken, '--entrypoint', 'sleep', IMAGE, '600');
   const repair = { kind: 'publishPort', nodes: [hand.node('b').id] } as const;
+  const config = (...args: string[]) => hand.cli('b', '-p', String(portOfB), 'CONFIG', ...args);
+  await config('SET', 'maxmemory', '70000000');
   await expect(repairer.repair(hand.of('b').id, repair)).rejects.toThrow(/allocated|in use/);
   expect(await inspect('b', '{{.Id}} {{.State.Running}}')).toBe(`${before} true`);
+  expect(await config('GET', 'maxmemory')).toContain('70000000');
   expect(await leftovers()).toBe('');
   await well();
 }, 60_000);

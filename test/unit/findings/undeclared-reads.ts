@@ -32,6 +32,7 @@ const INPUTS: Record<keyof NodeEvidence, Input | undefined> = {
   container: 'container',
   persistenceAtStart: 'container',
   startsAsMaster: 'container',
+  followsAtStart: 'container',
   sharesContainerWith: 'container',
   modules: 'container',
   certificate: 'container',

@@ -41,6 +41,22 @@ test('a container that would be deleted when it stops is not recreated', () => {
   expect(noVolume?.remedy.kind).toBe('advice');
 });
 
+test('a master is not recreated if it would start as a replica of a server with other data', () => {
+  const [master, replica] = replication().nodes;
+  if (!master || !replica) throw new Error('two nodes');
+  const following = (ip: string, port: number) =>
+    inShort(
+      plan(
+        { kind: 'recreateWithVolume', nodes: [master.id] },
+        changed(replication(), { n0: withEvidence({ followsAtStart: { ip, port } }) }),
+      ),
+    );
+  expect(following('10.9.9.9', 6379)).toEqual([
+    'n0 is a master, but it starts as a replica of 10.9.9.9:6379, which could replace its data',
+  ]);
+  expect(following(replica.container?.ip ?? '', replica.port)).toEqual(['recreateWithVolume: recreate']);
+});
+
 test('a container with several servers is not recreated with the data of one', () => {
   const [one, other] = replication().nodes;
   if (!one || !other) throw new Error('two nodes');

@@ -1,0 +1,30 @@
+import { exitReport } from '../../docker/logs';
+import { errorMessage, Failure } from '../../domain/failure';
+import { NEVER } from '../../domain/operation-context';
+import { parseInfo } from '../../domain/parse/info';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { NodeControl } from '../../monitor/roles';
+import { LOADED_MS } from '../temporary-server';
+import { NotYet, waitUntil } from '../wait';
+
+/** A server responds while it loads its data, and may still exit over it. */
+export async function waitUntilLoaded(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  containerId: string,
+): Promise<void> {
+  const hasLoaded = async (): Promise<true | NotYet> => {
+    const exit = await exitReport(await monitor.connect(), containerId);
+    if (exit !== undefined) throw new Failure(text('{0}: its server exited', node.name), { why: exit });
+    return (await monitor.connectionTo(node.id)).run(['INFO']).then(
+      (info) => parseInfo(String(info)).get('loading') !== '1' || new NotYet('loading:1'),
+      (error: unknown) => new NotYet(errorMessage(error)),
+    );
+  };
+  await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {
+    signal: NEVER,
+    timeoutMs: LOADED_MS,
+    everyMs: 200,
+  });
+}

@@ -1,7 +1,8 @@
 import { type DrillDeadline, steadyWaitEnd } from '../domain/drill/deadline';
 import type { OperationContext } from '../domain/operation-context';
+import { mayBeSameProgram } from '../domain/programs/mixed-versions';
 import { wasObserved } from '../domain/programs/program-impact';
-import { type ConnectedProgram, programKey } from '../domain/programs/program-log';
+import { type ConnectedProgram, type ProgramIdentity, programKey } from '../domain/programs/program-log';
 import type { ProgramTraffic } from '../domain/programs/program-traffic';
 import type { TrafficLog } from '../domain/programs/traffic-log';
 import type { TopologySnapshot } from '../domain/snapshot';
@@ -28,8 +29,7 @@ export interface ProgramWait {
 
 /** How many connections other programs had before the awaited one was started. Their work says nothing about it. */
 interface ProgramsBefore {
-  /** By {@link programKey}. */
-  readonly listed: ReadonlyMap<string, number>;
+  readonly listed: readonly ConnectedProgram[];
   readonly forwarded: ReadonlyMap<ProgramTraffic, number>;
 }
 
@@ -40,12 +40,20 @@ export async function programsBefore(
   traffic: TrafficLog | undefined,
 ): Promise<ProgramsBefore> {
   const listed = await connectedPrograms(monitor, dataNodes(topology).filter(observedRole));
-  const total = ({ connections }: ConnectedProgram): number =>
-    Object.values(connections).reduce((sum, one) => sum + one, 0);
   return {
-    listed: new Map(listed.map((program) => [programKey(program), total(program)])),
+    listed,
     forwarded: new Map(traffic?.programs.map((program) => [program, program.connections.size])),
   };
+}
+
+/** How many connections the nodes listed for a program before the awaited one was started. */
+export function connectionsBefore({ listed }: ProgramsBefore, program: ProgramIdentity): number {
+  return listed
+    .filter((one) =>
+      one.isLibraryUnknown ? mayBeSameProgram(one, program) : programKey(one) === programKey(program),
+    )
+    .flatMap(({ connections }) => Object.values(connections))
+    .reduce((sum, one) => sum + one, 0);
 }
 
 /**
@@ -65,7 +73,7 @@ export async function awaitProgram(
   const worksDirectly = async (): Promise<boolean> => {
     const working = observer
       .since(Date.now())
-      .filter((one) => wasObserved(one) && one.connections > (before.listed.get(programKey(one)) ?? -1));
+      .filter((one) => wasObserved(one) && one.connections > connectionsBefore(before, one));
     if (!traffic || working.length === 0) return working.length > 0;
     const direct = await directClientNames(monitor, topology, traffic);
     return working.some((program) => direct.has(program.name));

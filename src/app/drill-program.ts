@@ -1,14 +1,15 @@
 import type { DrillDeadline } from '../domain/drill/deadline';
 import type { DrillReport } from '../domain/drill/drill-result';
-import type { ProgramRun } from '../domain/drill/program-run';
+import { markStillRunning } from '../domain/drill/program-run';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
 import type { DrilledPrograms } from '../operations/drill/watch-programs';
 import type { Application } from './application';
-import { awaitProgram, programsBefore } from './await-program';
+import { awaitProgram, connectionsBefore, programsBefore } from './await-program';
 import type { BackgroundProgram } from './child-program';
+import type { FinishRun } from './drill';
 import { faultNamed } from './fault-names';
 import type { ForwardedNodes } from './forward-nodes';
 import type { DrilledEndpoint } from './master-endpoint';
@@ -40,8 +41,8 @@ interface WorkingProgram {
   /** A master that it uses, if that is known. */
   readonly node: string | undefined;
   readonly through: DrilledPrograms;
-  /** Waits for its last requests, and says how it is doing. @param at when the fault began, ms since 1970 */
-  finish(at: number): Promise<ProgramRun>;
+  /** Waits for its last requests, and says how it is doing. */
+  readonly finish: FinishRun;
 }
 
 /**
@@ -70,11 +71,15 @@ export async function withWorkingProgram<T>(
     return awaitProgram(app, topology, { timeoutMs, next, traffic, deadline, before }, untilExit);
   };
   let wasCanceled = false;
-  const finish = async (at: number): Promise<ProgramRun> => {
+  const finish: FinishRun = async (result) => {
     wasCanceled = work.signal.aborted;
-    const requests = wasCanceled ? undefined : await load?.finish(at);
+    const requests = wasCanceled ? undefined : await load?.finish(result.at);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
-    return { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
+    const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
+    const programs = result.programs?.map((one) =>
+      one.command || connectionsBefore(before, one) === 0 ? markStillRunning(one, run) : one,
+    );
+    return { ...result, programs, run };
   };
   try {
     const node = await awaitWork().catch((error: unknown) => {

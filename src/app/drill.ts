@@ -26,8 +26,10 @@ export const bystanderWarnings = (monitor: Application['monitor'], victim: NodeS
     text('This affects all servers in container {0}: {1}', container, servers),
   );
 
-/** Says how the program that was started for a drill is doing. @param at when the fault began, ms since 1970 */
-export type FinishRun = (at: number) => Promise<ProgramRun>;
+/** Adds to the result of a drill how the program that was started for it is doing. */
+export type FinishRun = <T extends Pick<DrillReport, 'at' | 'programs'>>(
+  result: T,
+) => Promise<T & { readonly run: ProgramRun }>;
 
 /** Runs a drill and records it in the timeline, which keeps the report. @throws Failure, Cancelled */
 export async function runDrill(
@@ -45,7 +47,7 @@ export async function runDrill(
   );
   const observed = eventsSince(timeline.latest(topology.id, MAX_EVENTS), result.at);
   const events = [...result.events, ...observed].sort((a, b) => a.afterMs - b.afterMs).slice(0, MAX_EVENTS);
-  const report: DrillReport = { ...result, events, ...(finish && { run: await finish(result.at) }) };
+  const report: DrillReport = { ...(finish ? await finish(result) : result), events };
   const hurt = isAboutPrograms(report)
     ? programsGrade(report) !== 'passed'
     : longestWait(result.felt) > 0 || result.felt.some(({ lost }) => lost !== 0);

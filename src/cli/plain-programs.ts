@@ -16,6 +16,8 @@ export const programLabel = (program: ProgramImpact): string => say(text('{0}', 
 const publicFields = ({
   command: _command,
   work: _work,
+  isAmbiguous: _isAmbiguous,
+  stillRunning: _stillRunning,
   stuckSubscriptions: _stuck,
   ...fields
 }: ProgramImpact) => fields;

@@ -61,7 +61,7 @@ export async function runWithDrill(
     const more = report.run ? runExpectations(file, report.run, limits.maxProgramOutage) : [];
     return giveVerdict(invocation, topology, report, limits, more);
   }
-  const { report, run } = await withWorkingProgram(
+  const { run, ...report } = await withWorkingProgram(
     app,
     topology,
     program,
@@ -74,7 +74,7 @@ export async function runWithDrill(
         holdMs,
         work,
       );
-      return { report: found, run: await finish(found.at) };
+      return finish(found);
     },
   );
   const more = runExpectations(file, run, limits.maxProgramOutage);

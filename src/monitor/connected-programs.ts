@@ -1,13 +1,8 @@
 import { deepEqual } from '../domain/deep-equal';
 import { errorMessage } from '../domain/failure';
-import { parseClientList } from '../domain/parse/client-list';
-import {
-  type ConnectedProgram,
-  groupByProgram,
-  isProgram,
-  type ProgramIdentity,
-  programKey,
-} from '../domain/programs/program-log';
+import { type ListedClient, parseClientList } from '../domain/parse/client-list';
+import { mayBeSameProgram } from '../domain/programs/mixed-versions';
+import { type ConnectedProgram, groupByProgram, isProgram, programKey } from '../domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { TopologySource } from './topology-source';
 
@@ -37,8 +32,8 @@ const QUIT_MS = 10_000;
 const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
   goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
 
-/** The program behind each connection to a node; undefined if the node does not list them. */
-async function programsOn(monitor: Monitor, node: NodeSnapshot): Promise<ProgramIdentity[] | undefined> {
+/** The connections of programs to a node; undefined if the node does not list them. */
+async function programsOn(monitor: Monitor, node: NodeSnapshot): Promise<ListedClient[] | undefined> {
   try {
     const connection = await monitor.connectionTo(node.id);
     return parseClientList(String(await connection.run(['CLIENT', 'LIST']))).filter(isProgram);
@@ -66,7 +61,7 @@ interface Listing {
   readonly node: string;
   /** The server process and its role. If either changes, its clients are affected. */
   readonly tenure: string;
-  clients: readonly ProgramIdentity[];
+  clients: readonly ListedClient[];
   /** The number of connections that the node reported before it was last asked. */
   count?: number;
   /** Whether that number was the same the time before. A new connection is not counted until it has introduced itself. */
@@ -86,6 +81,8 @@ export class ProgramList {
   /** By key, the programs that were connected to such a node then, and have not connected anew since. */
   readonly #affected = new Set<string>();
   #programs: readonly ConnectedProgram[] = [];
+  /** By key, when each listed program last connected to another node. */
+  #joinedAt = new Map<string, number>();
   #stale = false;
 
   /** @param onListed called when a node has listed its clients, so that {@link update} has something new */
@@ -154,11 +151,32 @@ export class ProgramList {
     const earlier = new Map(this.#programs.map((program) => [programKey(program), program.connections]));
     for (const program of groupByProgram(this.#listings.values())) {
       const key = programKey(program);
-      if (Object.keys(program.connections).some((node) => !earlier.get(key)?.[node]))
+      if (Object.keys(program.connections).some((node) => !earlier.get(key)?.[node])) {
         this.#affected.delete(key);
+        this.#joinedAt.set(key, now);
+      }
       byKey.set(key, program);
     }
+    for (const program of [...byKey.values()])
+      for (const former of this.#formerIdentities(program, [...byKey.values()]))
+        byKey.delete(programKey(former));
+    this.#joinedAt = new Map([...this.#joinedAt].filter(([key]) => byKey.has(key)));
     const all = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
     if (!deepEqual(all, this.#programs)) this.#programs = all;
+  }
+
+  /** The missing programs that have come back as this one, on a node that differs in whether it lists libraries. */
+  #formerIdentities(program: ConnectedProgram, all: readonly ConnectedProgram[]): ConnectedProgram[] {
+    const joinedAt = (one: ConnectedProgram): number => this.#joinedAt.get(programKey(one)) ?? 0;
+    const former = all.filter(
+      (one) =>
+        one.goneAt !== undefined &&
+        (one.isLibraryUnknown || program.isLibraryUnknown) &&
+        mayBeSameProgram(one, program) &&
+        joinedAt(program) > Math.max(joinedAt(one), one.goneAt - AFFECTED_MS),
+    );
+    const connections = Object.values(program.connections).reduce((sum, one) => sum + one, 0);
+    // With fewer connections, one of them is still missing.
+    return connections >= former.length ? former : [];
   }
 }

@@ -5,6 +5,7 @@ import { errorMessage } from '../domain/failure';
 import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
 import { parseInfo } from '../domain/parse/info';
 import { programImpacts, strandedPrograms, worksSteadily } from '../domain/programs/judge-programs';
+import { joinAcrossVersions } from '../domain/programs/mixed-versions';
 import type { NodeSample } from '../domain/programs/node-sample';
 import { type ProgramImpact, programName, wasObserved } from '../domain/programs/program-impact';
 import { type ProgramIdentity, ProgramLog } from '../domain/programs/program-log';
@@ -180,9 +181,9 @@ export class ProgramObserver {
     return this.#log.records.some(worksSteadily);
   }
 
-  /** Which nodes each program uses. */
-  positions(): ProgramPosition[] {
-    return this.#wanted(sampledPositions(this.#log.records));
+  /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
+  positions(at = Date.now()): ProgramPosition[] {
+    return this.#wanted(sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))));
   }
 
   /** The names of the nodes that have served programs, the one that did so for longest first. */

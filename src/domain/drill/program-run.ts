@@ -36,6 +36,10 @@ export interface ProgramRun {
   readonly canceled?: boolean;
 }
 
+/** Notes on a program that this run started whether the run is still going, so that its advice does not guess. */
+export const markStillRunning = (program: ProgramImpact, { command, exitCode }: ProgramRun): ProgramImpact =>
+  exitCode === undefined ? { ...program, stillRunning: command } : program;
+
 /** What went wrong with a program beside its commands, in whole sentences. */
 export const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[] => [
   ...(exitCode === undefined ? [] : [text('{0} exited with code {1}.', command, exitCode)]),

@@ -14,6 +14,8 @@ export interface ListedClient {
   readonly name: string;
   /** The client library and its version. Empty before Redis 7.2, and for libraries that do not say. */
   readonly library: string;
+  /** Set if its server lists no libraries at all. */
+  readonly isLibraryUnknown?: true;
   readonly user: string;
   /** Where it comes from, without the port. Behind a published port, this is the gateway of the Docker network. */
   readonly host: string;
@@ -59,6 +61,7 @@ export function parseClientList(reply: string): ListedClient[] {
       id: `${of('id')} ${address}`,
       name: plainClientName(of('name')),
       library: [of('lib-name'), of('lib-ver')].filter(Boolean).join(' '),
+      ...(!fields.has('lib-name') && { isLibraryUnknown: true as const }),
       user: of('user'),
       host: address.slice(0, address.lastIndexOf(':')),
       kind: kindOf(flags, of('user')),

@@ -29,6 +29,8 @@ export interface ClientLibrary {
     /** If it has no such option: what to do where the errors of commands are caught. */
     readonly onTimeout?: string;
     readonly onReadOnly?: string;
+    /** Replaces the library's usual `reconnect`. */
+    readonly reconnect?: string;
   };
   /** What to know about those of its lines that contain this word. */
   readonly caveat?: { readonly word: string; readonly text: Text };
@@ -73,7 +75,7 @@ export const IOREDIS: ClientLibrary = {
     {
       word: 'failoverDetector',
       why: text(
-        'with failoverDetector, a failover can also close the client. Add this to its error listener.',
+        'with failoverDetector, a failover can also close the client. Add this to its error listener, where redis is the client. If you give BullMQ connection options, pass it a client instead, created with those options and maxRetriesPerRequest: null.',
       ),
       line: IOREDIS_REOPEN,
     },
@@ -198,15 +200,36 @@ export const STACK_EXCHANGE: ClientLibrary = {
   reconnect: 'AbortOnConnectFail = false',
 };
 
+/**
+ * phpredis must not be left to reconnect by itself. If the AUTH of that attempt times out, it keeps the connection, and
+ * close() fails on the same AUTH. Version 5.3 also forgets the selected database.
+ */
+const PHPREDIS_RECREATE = `try {
+  if (!isset($redis)) {
+    $redis = new Redis();
+    $redis->connect($host, $port, 2);
+    $redis->setOption(Redis::OPT_READ_TIMEOUT, 2);
+    if ($password) $redis->auth($password);
+    $redis->select($database);
+  }
+  // Send your commands here.
+} catch (RedisException $error) {
+  error_log($error->getMessage());
+  unset($redis);
+}`;
+
 const PHPREDIS: ClientLibrary = {
   title: 'phpredis',
   // Predis introduces itself.
   reportsAs: /^$/,
   signs: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
   isTested: true,
-  endpoint: {
-    timeout: '$redis->setOption(Redis::OPT_READ_TIMEOUT, 2);',
-    onReadOnly: "if (str_starts_with($error->getMessage(), 'READONLY')) $redis->close();",
+  endpoint: { timeout: PHPREDIS_RECREATE, readOnly: PHPREDIS_RECREATE, reconnect: PHPREDIS_RECREATE },
+  caveat: {
+    word: 'unset',
+    text: text(
+      'Create a new client after each error: when phpredis reconnects by itself, it can hang on AUTH, or continue in database 0.',
+    ),
   },
   leave: {},
   follow: {},
@@ -251,6 +274,12 @@ const GLIDE: ClientLibrary = {
   endpoint: {
     onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE}`,
     onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE}`,
+  },
+  caveat: {
+    word: 'TimeoutError',
+    text: text(
+      'A closed GLIDE client keeps its connection to a frozen master, so a freeze drill reports a hang even with this code.',
+    ),
   },
   leave: {},
   follow: {},

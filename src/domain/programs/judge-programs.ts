@@ -1,5 +1,6 @@
 import { SUBSCRIPTION } from './connection-work';
 import type { DroppedWrites } from './dropped-writes';
+import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
 import { NOTICED_MS, type ProgramImpact, type Refusal, wasObserved, worstFirst } from './program-impact';
 import { type ProgramRecord, programKey, type RefusedSpan } from './program-log';
 import { isLasting, isNew, longestBreak, withoutFailures } from './sampled-breaks';
@@ -28,19 +29,25 @@ export function programImpacts(
   for (const { program } of dropped)
     if (!all.has(programKey(program))) all.set(programKey(program), { ...UNLISTED, program });
   return (
-    [...all]
-      .map(([key, record]) => ({
-        ...impactOn(record, period),
-        ...lossOf(
-          record,
-          dropped.filter(({ program }) => programKey(program) === key),
-          period,
-        ),
-      }))
+    joinAcrossVersions([...all.values()], period)
+      .map((record) => {
+        const keys = record.listedAs.map(programKey);
+        const own = dropped.filter(({ program }) => keys.includes(programKey(program)));
+        return { ...withDoubts(impactOn(record, period), record, period), ...lossOf(record, own, period) };
+      })
       // Such as a health check, or a connection that has only just been opened.
       .filter((one) => wasObserved(one) || one.name !== '' || one.library !== '')
       .sort(worstFirst)
   );
+}
+
+/** A program that seems to have gone or hung may only have moved to a node that lists it differently. */
+function withDoubts(impact: ProgramImpact, record: JoinedRecord, period: Period): ProgramImpact {
+  const { hung, ending, outcome } = impact;
+  const isMissed = ending === 'disconnected' || ending === 'silent' || (hung && outcome !== 'gone');
+  return isMissed && mayContinueAsLookalike(record, period)
+    ? { ...impact, hung: undefined, ending: undefined, isAmbiguous: true }
+    : impact;
 }
 
 const UNLISTED = {
@@ -50,6 +57,7 @@ const UNLISTED = {
   consumers: new Map(),
   mostConnections: 1,
   usualRates: new Map(),
+  oldNodes: new Set<string>(),
 };
 
 /** Longer than the commands with which a program starts are seen. ms */
@@ -68,7 +76,7 @@ export const strandedPrograms = (
   period: Period,
   held: Held,
 ): ProgramRecord[] =>
-  records.filter((record) =>
+  joinAcrossVersions(records, period).filter((record) =>
     workloadsOf(record, period).some(
       (workload) =>
         usedBefore(workload.served, held.node, period) &&
@@ -78,7 +86,7 @@ export const strandedPrograms = (
     ),
   );
 
-function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
+function impactOn(record: JoinedRecord, period: Period): ProgramImpact {
   const { program, refused, connections, mostConnections } = record;
   const { at, until, held = [] } = period;
   const workloads = workloadsOf(record, period).map((workload) => {
@@ -119,8 +127,10 @@ function impactOn(record: ProgramRecord, period: Period): ProgramImpact {
     return { ...told, ...none, outcome: 'idle', node: undefined };
   const silence = { silentMs: Math.round(worst.forMs), fromMs: Math.round(worst.from - at) };
   if (worst.isOver) {
+    // One that was listed in several ways has reconnected, however short the break was.
+    const isJoined = record.listedAs.length > 1;
     const missingConnections = workloads.reduce(
-      (sum, workload) => sum + (workload.forMs > 0 ? missing(workload, period) : 0),
+      (sum, workload) => sum + (workload.forMs > 0 || isJoined ? missing(workload, period) : 0),
       0,
     );
     const consumers = missingConsumers(record, period);

@@ -106,18 +106,35 @@ function fixesOf(program: ProgramImpact, library: ClientLibrary | undefined, sha
         node ?? '?',
       ),
     },
-    ending === 'disconnected' && {
-      why: isBehindEndpoint
-        ? text(
-            'it has exited, or has stopped trying to reconnect. Handle connection errors, and never stop reconnecting.',
-          )
-        : text(
-            'it has exited, or uses the fixed address of a node that is no longer master. If it has exited, handle its connection errors. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
-          ),
-      line: library?.reconnect,
-    },
+    ending === 'disconnected' && disconnected(program, library),
   ];
   return fixes.filter((fix) => fix !== false);
+}
+
+function disconnected({ via, stillRunning }: ProgramImpact, library: ClientLibrary | undefined): Fix {
+  if (via === 'endpoint')
+    return {
+      why: stillRunning
+        ? text(
+            'it has not reconnected, although {0} is still running. Open a new connection after a connection error, and never stop trying.',
+            stillRunning,
+          )
+        : text(
+            'it has exited, or has stopped trying to reconnect. Handle connection errors, and never stop reconnecting.',
+          ),
+      line: library?.endpoint?.reconnect ?? library?.reconnect,
+    };
+  return {
+    why: stillRunning
+      ? text(
+          'it has not reconnected, although {0} is still running. It has stopped trying, or uses the fixed address of a node that is no longer master. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
+          stillRunning,
+        )
+      : text(
+          'it has exited, or uses the fixed address of a node that is no longer master. If it has exited, handle its connection errors. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
+        ),
+    line: library?.reconnect,
+  };
 }
 
 /** Which commands a program lost, so that heartbeats can be told from jobs. */

@@ -61,6 +61,10 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly hung?: boolean | undefined;
   /** Set if a drill ran out of time, or was canceled, before it could tell whether the program moves or comes back. */
   readonly cutShort?: boolean | undefined;
+  /** Set if it was missed, but may be another program of the report, as a node of another version lists it. */
+  readonly isAmbiguous?: boolean | undefined;
+  /** The command that started it for a drill, if that was still running at the end. */
+  readonly stillRunning?: string | undefined;
   /** How many fewer connections it used afterwards than before. */
   readonly missingConnections?: number | undefined;
   /** How many fewer of its connections were seen to wait for data. */
@@ -100,10 +104,12 @@ export const NOTICED_MS = 700;
 /** Whether a program got through an event: `survived` only if it was seen to work again, and nothing speaks against it. */
 export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 'unknown' {
   const { outcome, hung, lostWrites, possiblyLostWrites, missingConnections, suspectedError, name } = program;
-  if ((outcome === 'gone' && !program.cutShort) || hung || lostWrites) return 'failed';
+  if ((outcome === 'gone' && !program.cutShort && !program.isAmbiguous) || hung || lostWrites)
+    return 'failed';
   const isDoubtful =
     outcome === 'idle' ||
     program.cutShort ||
+    program.isAmbiguous ||
     lostWrites === undefined ||
     possiblyLostWrites ||
     suspectedError ||
@@ -170,6 +176,10 @@ function programOutcome(program: ProgramImpact): Text {
   } = program;
   const missingWork = program.missingWork?.join(', ') ?? '';
   if (outcome === 'idle') return text('sent too little, so the effect is unknown');
+  if (program.isAmbiguous)
+    return text(
+      'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
+    );
   if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
   if (outcome === 'gone') {
     const after = formatDuration(silentMs);
@@ -225,7 +235,7 @@ function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
 export function programSummary(program: ProgramImpact): Text {
   const { outcome, silentMs } = program;
   if (!wasObserved(program)) return programOutcome(program);
-  return outcome === 'back'
+  return outcome === 'back' && !program.isAmbiguous
     ? text(
         '{0}; interrupted for {1}; {2}',
         programOutcome(program),
@@ -264,7 +274,7 @@ export function programRow(program: ProgramImpact): (Text | string)[] {
     programName(program),
     connectionFacts(connections, program),
     perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', rounded(perSecond)),
-    outcome === 'idle' ? '' : silent,
+    outcome === 'idle' || program.isAmbiguous ? '' : silent,
     wasObserved(program) ? lossCell(program) : '',
     programOutcome(program),
     joinTexts(
@@ -351,6 +361,8 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
   ].every((n) => isAbsentOr('number', n)) &&
   isAbsentOr('boolean', v.hung) &&
   isAbsentOr('boolean', v.cutShort) &&
+  isAbsentOr('boolean', v.isAmbiguous) &&
+  isAbsentOr('string', v.stillRunning) &&
   isAbsentOr('string', v.suspectedError) &&
   isAbsentOr('string', v.stuckSubscriptions) &&
   isAbsentOr('string', v.via) &&

@@ -20,6 +20,8 @@ export interface ConnectedProgram extends ProgramIdentity {
   readonly goneAt?: number;
   /** Set if it has left although none of its nodes had failed, so it was probably ended on purpose. */
   readonly hasQuit?: boolean;
+  /** Set if one of its nodes lists no client libraries. */
+  readonly isLibraryUnknown?: true;
 }
 
 /** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
@@ -36,16 +38,16 @@ export const programKey = ({ name, library, user, host }: ProgramIdentity): stri
 
 /** Turns the connections of each node into programs. */
 export function groupByProgram(
-  nodes: Iterable<{ readonly node: string; readonly clients: readonly ProgramIdentity[] }>,
+  nodes: Iterable<{ readonly node: string; readonly clients: readonly ListedClient[] }>,
 ): ConnectedProgram[] {
-  const programs = new Map<string, ProgramIdentity & { connections: Record<string, number> }>();
+  const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
   for (const { node, clients } of nodes)
     for (const client of clients) {
       const identity = identityOf(client);
       const key = programKey(identity);
       const program = programs.get(key) ?? { ...identity, connections: {} };
       program.connections[node] = (program.connections[node] ?? 0) + 1;
-      programs.set(key, program);
+      programs.set(key, client.isLibraryUnknown ? { ...program, isLibraryUnknown: true } : program);
     }
   return [...programs.values()];
 }
@@ -63,6 +65,8 @@ export interface Span {
   readonly commands: number | undefined;
   /** The most connections that were in use at the same time. */
   readonly connections: number;
+  /** Set in a record that joins several, whose spans on one node may overlap. */
+  readonly library?: string;
 }
 
 /** A period in which a node refused the commands of a program. */
@@ -100,6 +104,8 @@ export interface ProgramRecord {
   readonly mostConnections: number;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
   readonly usualRates: ReadonlyMap<string, number>;
+  /** The nodes that listed it, but do not list client libraries. */
+  readonly oldNodes: ReadonlySet<string>;
 }
 
 /** What a master did between two samples, after it had been replaced. */
@@ -134,6 +140,7 @@ interface Tracked {
   readonly consumers: Map<string, Pick<Span, 'from' | 'to'>>;
   mostConnections: number;
   readonly usualRates: Map<string, number>;
+  readonly oldNodes: Set<string>;
 }
 
 interface LastSample extends KnownSample {
@@ -236,6 +243,7 @@ export class ProgramLog {
     const found = new Map<Tracked, ListedClient[]>();
     for (const client of clients.filter(isProgram)) {
       const program = this.#tracked(identityOf(client));
+      if (client.isLibraryUnknown) program.oldNodes.add(node);
       const own = found.get(program) ?? [];
       own.push(client);
       found.set(program, own);
@@ -260,6 +268,7 @@ export class ProgramLog {
       consumers: new Map(),
       mostConnections: 0,
       usualRates: new Map(),
+      oldNodes: new Set(),
     }));
   }
 }

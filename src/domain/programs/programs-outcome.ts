@@ -31,6 +31,7 @@ function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]):
   const { outcome, cutShort, hung, silentMs, pauseMs = NOTICED_MS } = program;
   const [name, loss] = [programTitle(program, all), headlineLoss(program)];
   const time = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
+  if (program.isAmbiguous && loss) return text('{0} may have been interrupted, and {1}.', name, loss);
   if (outcome === 'gone' && !cutShort)
     return loss ? text('{0} did not come back and {1}.', name, loss) : text('{0} did not come back.', name);
   if (hung && silentMs > 0)

@@ -73,7 +73,9 @@ export function missing({ served }: SampledWorkload, { at, until }: Period): num
     const begun = served.filter(({ from }) => from <= moment);
     const last = Math.min(moment, Math.max(...begun.map(({ to }) => to)));
     const byNode = new Map(
-      begun.filter(({ to }) => to >= last - JOINED_MS).map((span) => [span.node, span.connections]),
+      begun
+        .filter(({ to }) => to >= last - JOINED_MS)
+        .map((span) => [`${span.node} ${span.library}`, span.connections]),
     );
     return [...byNode.values()].reduce((sum, one) => sum + one, 0);
   };

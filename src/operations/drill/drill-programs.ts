@@ -5,6 +5,7 @@ import { MAX_HOLD_MS, USUAL_HOLD_MS } from '../../domain/drill/hold';
 import type { DrillPlan } from '../../domain/drill/plan-drill';
 import type { OperationContext } from '../../domain/operation-context';
 import { LINGER_MS } from '../../domain/programs/dropped-writes';
+import { mayBeSameProgram } from '../../domain/programs/mixed-versions';
 import { type ProgramImpact, programName, wasObserved } from '../../domain/programs/program-impact';
 import { type ProgramIdentity, programKey } from '../../domain/programs/program-log';
 import type { ProgramPosition } from '../../domain/programs/program-positions';
@@ -37,6 +38,7 @@ export class DrillPrograms {
   readonly #masters: readonly NodeSnapshot[];
   /** Whether programs have had their time to move. */
   #wereHeld = false;
+  #faultAt: number | undefined;
   readonly #deadline: DrillDeadline | undefined;
   readonly #exited: AbortSignal | undefined;
   /** Those that had not moved when the deadline ended the hold. */
@@ -69,6 +71,7 @@ export class DrillPrograms {
   async beforeFault(): Promise<void> {
     const { rescue, fault } = this.#plan;
     if (rescue.kind === 'failover' && silences(fault)) await this.#observer.expectSilence(this.#masters);
+    this.#faultAt = Date.now();
   }
 
   /**
@@ -97,7 +100,7 @@ export class DrillPrograms {
   }
 
   positions(): ProgramPosition[] {
-    return this.#observer.positions();
+    return this.#observer.positions(this.#faultAt);
   }
 
   beforeUndoing(): void {
@@ -129,12 +132,15 @@ export class DrillPrograms {
           .filter(({ outcome }) => outcome === 'gone' || until - begun < BACK_MS)
       : [];
     this.stop();
-    const isCutShort = (program: ProgramImpact): boolean =>
+    const isCutShort = (program: ProgramImpact, all: readonly ProgramImpact[]): boolean =>
       wasObserved(program) &&
       // One that had all its time to come back has failed, whatever a longer hold would have shown.
-      [...unsettled, ...(program.outcome === 'gone' ? [] : this.#releasedEarly)]
-        .map(programKey)
-        .includes(programKey(program));
+      [...unsettled, ...(program.outcome === 'gone' ? [] : this.#releasedEarly)].some((earlier) =>
+        all.some((one) => programKey(one) === programKey(earlier))
+          ? programKey(program) === programKey(earlier)
+          : // It has since been seen on a node of another version.
+            mayBeSameProgram(program, earlier),
+      );
     return (felt) =>
       this.#observer
         .between(
@@ -142,7 +148,7 @@ export class DrillPrograms {
           until,
           felt.filter(({ lost }) => lost !== 0).map(({ master }) => master),
         )
-        .map((program) => (isCutShort(program) ? { ...program, cutShort: true } : program));
+        .map((program, _, all) => (isCutShort(program, all) ? { ...program, cutShort: true } : program));
   }
 
   stop(): void {

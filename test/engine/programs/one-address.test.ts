@@ -36,10 +36,12 @@ const planned = (mode: string): string[] => [
   ...['--drill', 'failover', '--old-connections', mode],
 ];
 
-const FREEZE = [
+const freeze = (downAfterMs: number): string[] => [
   ...['--shape', 'sentinel', '--drill', 'freeze'],
-  ...Object.entries(quickFailover(2000)).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
+  ...Object.entries(quickFailover(downAfterMs)).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
 ];
+
+const FREEZE = freeze(2000);
 
 async function drill(how: readonly string[], hold: string, command: readonly string[]) {
   const options = ['--image', 'redis:8.6', '--replicas', '1', '--hold', hold, '--json', ...how];
@@ -68,6 +70,14 @@ test.for<Library>(['node-redis', 'redis-py', 'phpredis', 'GLIDE'])(
   '%s leaves a silent connection',
   LONG,
   (library, { expect }) => expectCured(expect, library, planned('silent')),
+);
+
+// A client that reconnects before the failover sends AUTH to the frozen master, which must time out too.
+test.for<Library>(['node-redis', 'redis-py', 'phpredis'])(
+  '%s leaves a frozen master that requires a password',
+  LONG,
+  (library, { expect }) =>
+    expectCured(expect, library, ['--endpoint', '--auth', 'password', ...freeze(5000)]),
 );
 
 // In a planned failover, UNBLOCKED would make it reconnect before its connections go silent.

@@ -5,6 +5,7 @@ import {
   connectionInfo,
   throughEndpoint,
 } from '../../../src/domain/connection-code/connection-info';
+import { markStillRunning } from '../../../src/domain/drill/program-run';
 import { CLIENT_LIBRARIES, IOREDIS_REOPEN } from '../../../src/domain/programs/client-libraries';
 import { CLUSTER_WATCHDOG, PING_WATCHDOG } from '../../../src/domain/programs/node-redis-watchdogs';
 import { adviceFor } from '../../../src/domain/programs/program-advice';
@@ -56,6 +57,8 @@ test.each([
   [{ library: 'jedis' }, 'was not tested'],
   [{ library: 'GlideJS' }, 'where the program catches errors'],
   [{ name: 'php' }, 'phpredis, which the program seems to use'],
+  [{ name: 'php' }, 'Create a new client after each error'],
+  [{ library: 'GlideJS' }, 'a freeze drill reports a hang even'],
   [{ name: 'celery' }, 'even with socket_timeout'],
 ])('the advice for %j has the words “%s”', (seen, words) => {
   const [advice] = adviceFor(hanging({ ...seen, via: 'endpoint' }), 'sentinel');
@@ -111,4 +114,30 @@ test.each<[Partial<ProgramImpact>, unknown[]]>([
   const advice = adviceFor(hanging({ library: 'node-redis', ...seen }), 'cluster');
   expect(advice.map(({ code }) => code[0]?.line)).toEqual(expected);
   expect(advice.map(({ what }) => render(what)).at(-1)).toContain('between creating and connecting');
+});
+
+test.each(['endpoint', 'forwarder', undefined] as const)(
+  'a program that is gone (via %s) is said to have exited only if it may have',
+  (via) => {
+    const said = (exitCode: number | undefined): string => {
+      const program = markStillRunning(hanging({ via, ending: 'disconnected' }), {
+        command: 'npm start',
+        exitCode,
+      });
+      return adviceFor(program, 'sentinel')
+        .map(({ what }) => render(what))
+        .join();
+    };
+    expect(said(undefined)).toContain('npm start is still running');
+    expect(said(undefined)).not.toContain('exited');
+    expect(said(1)).toContain('it has exited');
+  },
+);
+
+test('the listener for ioredis says where a BullMQ program gets its client', () => {
+  const listener = adviceFor(hanging({ name: 'bull:b3JkZXJz' }), 'sentinel').at(-1);
+  expect(listener?.code[0]?.line).toBe(IOREDIS_REOPEN);
+  expect(listener && render(listener.what)).toMatch(
+    /BullMQ connection options, pass it a client.*maxRetriesPerRequest: null/,
+  );
 });

@@ -95,3 +95,14 @@ test('a node with thousands of clients is not asked for their list', async () =>
   expect(await after(3, Array(1001).fill('shop'))).toEqual([]);
   expect(run).not.toHaveBeenCalled();
 });
+
+test.each([
+  ['shop', 'shop lib-name=ioredis', 1],
+  ['shop lib-name=ioredis', 'shop', 1],
+  ['shop lib-name=', 'shop lib-name=ioredis', 2],
+])('“%s”, which is “%s” after a change of version, is listed %i times', async (before, afterwards, times) => {
+  const { after } = setUp();
+  await after(3, [before]);
+  await after(1, 'down');
+  expect(await after(3, [afterwards], 'second')).toHaveLength(times);
+});

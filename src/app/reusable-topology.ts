@@ -113,10 +113,15 @@ export async function reuseOrCreate(
     },
   });
 
+  // Whatever has used a topology between runs would go on with its replacement at the same address.
+  const avoided: number[] = [];
   for (const offer of offers.filter((one) => one.request === request && one.until > Date.now())) {
     try {
       const { topology, prepared } = await adoptTemporary(app, offer, operation, () =>
-        proveAsNew(app, offer, password, operation),
+        proveAsNew(app, offer, password, operation).finally(() => {
+          const firstPort = app.monitor.store.get(offer.topology)?.spec?.firstPort;
+          if (firstPort !== undefined) avoided.push(firstPort);
+        }),
       );
       return leftToNext(topology, prepared);
     } catch (error) {
@@ -124,7 +129,7 @@ export async function reuseOrCreate(
     }
   }
 
-  const topology = await createTemporary(app, spec, anyPorts, operation, password, seed);
+  const topology = await createTemporary(app, spec, anyPorts, operation, password, seed, avoided);
   try {
     // Older servers do not count subcommands, by which changes are noticed.
     if (seed || !atLeast(await serverVersionOf(engine, spec.image, operation.signal), 7, 0)) {

@@ -61,6 +61,7 @@ const ATTEMPTS = 5;
  * on the host if containers cannot be reached from here.
  * @param anyPorts whether the ports may be chosen freely, so that parallel runs do not get in each other's way
  * @param password the one that applications log in with; generated if omitted
+ * @param avoided first ports that are not chosen, because a program may still connect to them
  * @throws Failure, Cancelled; nothing is left behind then
  */
 export async function createTemporary(
@@ -70,6 +71,7 @@ export async function createTemporary(
   operation: OperationContext,
   password?: string,
   seed?: Seed,
+  avoided: readonly number[] = [],
 ): Promise<LeasedTopology> {
   const secrets = secretsFor(spec, password);
   const loadData = await prepareSeed(app, seed);
@@ -90,7 +92,11 @@ export async function createTemporary(
   const id = randomUUID();
   const { topology } = await hold(app, { topology: id, image: spec.image }, cleaned, operation, () =>
     createReachable(app, id, spec, (chosen) =>
-      createSomewhere(app, chosen, anyPorts, operation, { id, secrets, loadData }),
+      createSomewhere(app, chosen, anyPorts ? () => scattered(chosen, avoided) : undefined, operation, {
+        id,
+        secrets,
+        loadData,
+      }),
     ),
   );
   return topology;
@@ -247,7 +253,7 @@ async function createReachable(
 async function createSomewhere(
   app: Application,
   spec: Spec,
-  anyPorts: boolean,
+  elsewhere: (() => Spec) | undefined,
   operation: OperationContext,
   {
     id,
@@ -256,13 +262,13 @@ async function createSomewhere(
   }: { readonly id: string; readonly secrets: Secrets; readonly loadData: LoadData | undefined },
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const placed = await withFreePorts(app, anyPorts ? scattered(spec) : spec);
+    const placed = await withFreePorts(app, elsewhere?.() ?? spec);
     try {
       await createTopology(app.monitor, placed, secrets, operation, { id, loadData, temporary: true });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');
-      if (!anyPorts || !isPortTaken || attempt === ATTEMPTS) throw error;
+      if (!elsewhere || !isPortTaken || attempt === ATTEMPTS) throw error;
       app.log.info(`choosing other ports: ${errorMessage(error)}`);
     }
   }
@@ -272,8 +278,9 @@ async function createSomewhere(
  * The spec with random first ports. Data nodes, cluster buses (10,000 higher) and sentinels have ranges of their own,
  * all below the ephemeral ports of Linux, which begin at 32,768.
  */
-function scattered(spec: Spec): Spec {
+function scattered(spec: Spec, avoided: readonly number[]): Spec {
   const firstPort = 10_000 + PORT_STEP * randomInt(600);
+  if (avoided.includes(firstPort)) return scattered(spec, avoided);
   return spec.shape === 'sentinel'
     ? { ...spec, firstPort, firstSentinelPort: 30_000 + PORT_STEP * randomInt(160) }
     : { ...spec, firstPort };

@@ -1,6 +1,7 @@
-import { randomInt } from 'node:crypto';
+import crypto, { randomInt } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { Cluster, Redis } from 'ioredis';
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
 import { readOffers, writeOffer } from '../../../src/docker/reuse-offers';
@@ -256,3 +257,22 @@ test.for(['INCR jobs', 'GET job', 'EVAL return 0'])(
     expect(notes.join()).toContain(`a program has sent ${command.split(' ')[0]} since the last run`);
   },
 );
+
+test('the replacement of one that a program has used gets other ports, even if chance picks the same', async () => {
+  const run = runsOf();
+  const first = await run();
+  await first.remove();
+  await send(first.nodes[0], 'INCR jobs');
+  const port = first.nodes[0]?.port ?? 0;
+  const picks = [Math.floor((port - 10_000) / 16)];
+  const random = crypto.randomInt;
+  const rigged = (...range: [number]) => (range[0] === 600 ? picks.pop() : undefined) ?? random(...range);
+  const spy = vi.spyOn(crypto, 'randomInt').mockImplementation(rigged);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  expect((await run()).nodes[0]?.port).not.toBe(port);
+  expect(picks).toEqual([]);
+});

@@ -11,9 +11,12 @@ import { observedRole, topologyStructure } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import { waitUntilCaughtUp } from '../failover/catch-up';
-import { settleAll } from '../wait';
+import { rest, settleAll } from '../wait';
 
-/** How long a replica may take to apply the last writes of its paused master, ms. */
+/** Sentinels ask a disconnected replica for its priority once a second. ms */
+const NOTICED_MS = 1500;
+
+/** How long a replica may take to apply the writes that its master has accepted so far, ms. */
 const CATCH_UP_MS = 2000;
 
 /** The setting, and its value, with which a replica is not promoted. */
@@ -41,8 +44,12 @@ export class ReplicaHold {
     private readonly master: NodeSnapshot,
   ) {}
 
-  /** Call once the master accepts no more writes. @throws LossRefused, Failure, and connection errors */
-  async begin(operation: OperationContext): Promise<void> {
+  /**
+   * Holds back the replicas that are behind now. Call it before writes are paused, because sentinels take a paused master
+   * for down, and again afterwards.
+   * @throws LossRefused, Failure, Cancelled, and connection errors
+   */
+  async extend(operation: OperationContext): Promise<void> {
     const { monitor, topology, master } = this;
     if (topology.shape !== 'sentinel' && topology.shape !== 'cluster') return;
     const shard = topologyStructure(topology).shards.find((one) => one.master?.id === master.id);
@@ -55,11 +62,11 @@ export class ReplicaHold {
     const [setting, off] = NOT_PROMOTED[topology.shape];
     const holdIfBehind = async (node: NodeSnapshot): Promise<Text[]> => {
       const connection = await monitor.connectionTo(node.id);
-      if ((await waitUntilCaughtUp({ name: node.name, connection }, goal, CATCH_UP_MS)) === undefined)
-        return [];
       const [reply] = await connection.batch([['CONFIG', 'GET', setting]]);
       const value = fieldsOf(reply)?.get(setting);
       if (value === off) return [];
+      if ((await waitUntilCaughtUp({ name: node.name, connection }, goal, CATCH_UP_MS)) === undefined)
+        return [];
       if (value === undefined) return [mayReplace(node, master)];
       operation.step(
         text(
@@ -77,9 +84,11 @@ export class ReplicaHold {
       );
       return [mayReplace(node, master)];
     };
+    const before = this.#held.length;
     const responding = shard.replicas.filter((node) => observedRole(node) === 'replica');
     const losses = (await settleAll(responding.map(holdIfBehind))).flat();
     refuseLoss(operation, losses, text('Let that replica catch up, or stop it, and then repair again.'));
+    if (topology.shape === 'sentinel' && this.#held.length > before) await rest(NOTICED_MS, operation.signal);
   }
 
   /** Lets the replicas be promoted again. Never throws. @returns remarks on those for which that failed */

@@ -58,7 +58,8 @@ export async function recreateNode(
     node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;
   const hold = new ReplicaHold(monitor, topology, node);
   try {
-    const beforeStop = (): Promise<void> => hold.begin(operation);
+    const beforeStop = (): Promise<void> => hold.extend(operation);
+    await hold.extend(operation);
     const newId = await replaceNode(monitor, topology, node, { ...changes, beforeStop }, operation);
     if (!settings) return;
     await waitUntilLoaded(monitor, node, newId);

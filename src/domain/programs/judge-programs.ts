@@ -1,6 +1,11 @@
 import { SUBSCRIPTION } from './connection-work';
 import type { DroppedWrites } from './dropped-writes';
-import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
+import {
+  type JoinedRecord,
+  joinAcrossVersions,
+  keyWithoutLibrary,
+  mayContinueAsLookalike,
+} from './mixed-versions';
 import { NOTICED_MS, type ProgramImpact, type Refusal, wasObserved, worstFirst } from './program-impact';
 import { type ProgramRecord, programKey, type RefusedSpan } from './program-log';
 import { isLasting, isNew, longestBreak, withoutFailures } from './sampled-breaks';
@@ -37,9 +42,16 @@ export function programImpacts(
       })
       // Such as a health check, or a connection that has only just been opened.
       .filter((one) => wasObserved(one) || one.name !== '' || one.library !== '')
+      .filter((one, _, programs) => wasObserved(one) || !programs.some((other) => isPartOf(one, other)))
       .sort(worstFirst)
   );
 }
+
+/** On a busy server, a connection can be listed when it has sent its name, but not yet its library and version. */
+const isPartOf = (one: ProgramImpact, other: ProgramImpact): boolean =>
+  keyWithoutLibrary(one) === keyWithoutLibrary(other) &&
+  one.library !== other.library &&
+  (one.library === '' || other.library.split(' ').includes(one.library));
 
 /** A program that seems to have gone or hung may only have moved to a node that lists it differently. */
 function withDoubts(impact: ProgramImpact, record: JoinedRecord, period: Period): ProgramImpact {

@@ -85,3 +85,22 @@ test('writes that the old server dropped count for the program on the new one', 
     { library: 'ioredis 6.0.0', connections: 1, lostWrites: 3 },
   ]);
 });
+
+test.each([
+  ['', ['ioredis survived']],
+  ['6.0.0', ['ioredis survived']],
+  ['ioredis', ['ioredis survived']],
+  ['redis-py 8.1.0', ['ioredis survived', 'redis-py unknown']],
+])(
+  'a connection that is slow to introduce itself, and is listed once with the library “%s”',
+  (library, expected) => {
+    const slow = client({ id: 'slow', library, command: 'client|setinfo', ageSeconds: 1 });
+    const log = observe({
+      a: (ms) => {
+        const moment = working('api', [NODE], ms);
+        return ms === 3000 ? { ...moment, clients: [...moment.clients, slow] } : moment;
+      },
+    });
+    expect(verdicts(log)).toEqual(expected);
+  },
+);

@@ -244,7 +244,11 @@ export class Diagnostics {
     const now = this.#source.now();
     const since = now - at.judgedAt > BREAK_MS ? new Map() : at.since;
     const examined = this.#withEvidence(topology);
-    const notChecked = rules.describeGaps(rules.gapsIn(examined, rules.ALL_RULES));
+    // Evidence from before a node answered lacks its settings, which would read as a refusal.
+    const isCurrent = !at.gathering && at.mark === evidenceFingerprint(topology);
+    const notChecked = isCurrent
+      ? rules.describeGaps(rules.gapsIn(examined, rules.ALL_RULES))
+      : at.notChecked;
     const evaluation = rules.evaluateRules(examined, since, now, this.#rules(id, rules));
     at.since = evaluation.since;
     at.judged = topology;

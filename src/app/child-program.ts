@@ -1,19 +1,38 @@
-import { type ChildProcess, execFile } from 'node:child_process';
+import { type ChildProcess, execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../domain/failure';
-import { text } from '../domain/text';
+import { type Text, text } from '../domain/text';
 
 /** How long a program may take to end when its time is up, ms. */
 export const GRACE_MS = 10_000;
 
 export const isWindows = process.platform === 'win32';
 
-/** Windows has no signals, and would end a script's shell without the programs that it runs. */
-export const endOnWindows = ({ pid }: ChildProcess): unknown =>
-  execFile('taskkill', ['/pid', `${pid}`, '/T', '/F'], () => {});
+const wholeTree = ({ pid }: ChildProcess): string[] => ['/pid', `${pid}`, '/T', '/F'];
+
+/** The exit code of taskkill if a process has ended by itself. */
+const NO_SUCH_PROCESS = 128;
+
+/**
+ * Windows has no signals, and would end a script's shell without the programs that it runs. If taskkill fails, at least
+ * the program itself is ended.
+ */
+export const endOnWindows = (child: ChildProcess, warn: (what: Text) => void): Promise<void> =>
+  new Promise((resolve) =>
+    execFile('taskkill', wholeTree(child), { timeout: GRACE_MS, windowsHide: true }, (error, _, said) => {
+      if (error && (child.kill() || error.code !== NO_SUCH_PROCESS))
+        warn(
+          text(
+            'Processes that the program started may still be running, because taskkill failed: {0}. End them in Task Manager.',
+            (said.trim() || errorMessage(error).trim()).replace(/\.$/, ''),
+          ),
+        );
+      resolve();
+    }),
+  );
 
 export const notStarted = (program: string, error: unknown): Failure =>
   new Failure(text('{0} could not be started', program), { why: errorMessage(error) });
@@ -56,7 +75,11 @@ export interface BackgroundProgram {
  * Takes charge of a program that has just been spawned. Except on Windows, it must lead a process group (`detached`).
  * @throws Failure if it could not be started
  */
-export async function superviseProgram(child: ChildProcess, program: string): Promise<BackgroundProgram> {
+export async function superviseProgram(
+  child: ChildProcess,
+  program: string,
+  warn: (what: Text) => void,
+): Promise<BackgroundProgram> {
   const exited = new AbortController();
   child.once('exit', (code, signal) => exited.abort(exitCodeOf(code, signal)));
   // On Windows, a program that does not exist is only reported after its shell has started.
@@ -73,10 +96,15 @@ export async function superviseProgram(child: ChildProcess, program: string): Pr
     }
   };
   // It has a process group of its own, so it would outlive a window that is closed during a drill.
-  const kill = (): unknown => (isWindows ? exited.signal.aborted || endOnWindows(child) : send('SIGKILL'));
+  const kill = (): void => {
+    if (!isWindows) send('SIGKILL');
+    // Windows would end a taskkill that is still running together with this process.
+    else if (!exited.signal.aborted)
+      spawnSync('taskkill', wholeTree(child), { timeout: GRACE_MS, windowsHide: true });
+  };
   process.once('exit', kill);
   const stop = async (): Promise<void> => {
-    if (isWindows && !exited.signal.aborted) endOnWindows(child);
+    if (isWindows && !exited.signal.aborted) await endOnWindows(child, warn);
     if (!isWindows) send('SIGTERM');
     const isLeft = (): boolean => (isWindows ? !exited.signal.aborted : send(0));
     for (const end = Date.now() + GRACE_MS; isLeft() && Date.now() < end; ) await sleep(50);

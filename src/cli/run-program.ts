@@ -9,10 +9,13 @@ import {
   superviseProgram,
 } from '../app/child-program';
 import { Failure } from '../domain/failure';
-import { text } from '../domain/text';
+import { type Text, text } from '../domain/text';
+import { SIGNS, say } from './output';
 
 /** The signals by which people and CI systems end a job. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+const warn = (what: Text): void => void process.stderr.write(`${SIGNS.warning} ${say(what)}\n`);
 
 /** Runs a program until it ends, and passes signals on to it. @returns its exit code, as a shell would */
 export function runProgram(
@@ -32,9 +35,10 @@ export function runProgram(
     env: { ...process.env, ...variables },
     detached,
   });
+  let ending: Promise<void> | undefined;
   const send = (signal: NodeJS.Signals) => {
     if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    if (isWindows) endOnWindows(child);
+    if (isWindows) ending ??= endOnWindows(child, warn);
     else if (detached) process.kill(-child.pid, signal);
     else child.kill(signal);
   };
@@ -58,6 +62,7 @@ export function runProgram(
     for (const signal of SIGNALS) process.off(signal, forward);
     deadline?.removeEventListener('abort', onDeadline);
     clearTimeout(hardEnd);
+    return ending;
   });
 }
 
@@ -72,5 +77,5 @@ export function startInBackground(
     env: { ...process.env, ...variables },
     detached: !isWindows,
   });
-  return superviseProgram(child, program);
+  return superviseProgram(child, program, warn);
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { EventEmitter, type Pseudoterminal, type Terminal, window } from 'vscode';
 import { type BackgroundProgram, isWindows, superviseProgram } from '../../app/child-program';
 import { terminalText } from '../../domain/quoting';
-import { t } from '../localize';
+import { localize, t } from '../localize';
 import type { ChosenProgram } from './choose-program';
 
 const CTRL_C = '\x03';
@@ -54,7 +54,11 @@ export class ProgramTerminal implements Pseudoterminal {
     });
     for (const output of [child.stdout, child.stderr])
       output.setEncoding('utf8').on('data', (words: string) => this.#print(words));
-    const { exited, stop } = await superviseProgram(child, this.#label);
+    const { exited, stop } = await superviseProgram(
+      child,
+      this.#label,
+      (what) => void window.showWarningMessage(localize(what)),
+    );
     return {
       exited,
       stop: async () => {

@@ -31,7 +31,7 @@ const pairs = { fileParallelism: true, maxWorkers: 2 };
 export default defineConfig({
   test: {
     tags: [
-      { name: 'all', description: 'Not in `npm test`, only in the long sets.' },
+      { name: 'long', description: 'Not in `npm test`, only in the long sets.' },
       { name: 'release', description: 'Runs in `npm run test:release` instead of `test:merge`.' },
       { name: 'core', description: 'Of `servers`, `engine` and `journey`: what `npm test` runs.' },
       {
@@ -53,7 +53,9 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        resolve: { alias: { vscode: fileURLToPath(new URL('test/unit/fake-vscode.ts', import.meta.url)) } },
+        resolve: {
+          alias: { vscode: fileURLToPath(new URL('test/fixtures/offline/fake-vscode.ts', import.meta.url)) },
+        },
         test: {
           name: 'unit',
           include: TEST_FILES.unit,

@@ -7,7 +7,7 @@ import { LABEL } from '../src/docker/labels';
 import { listTopologyVolumes } from '../src/docker/volumes';
 import { removeByLabel } from '../src/operations/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
-import { Fixture } from '../test/engine/create/fixture';
+import { Fixture } from '../test/fixtures/fixture';
 import { useBuiltInEngine } from '../test/lab/built-in-engine';
 import { findEngine } from '../test/lab/engine';
 import { programOf } from '../test/lab/engines/program';

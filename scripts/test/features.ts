@@ -14,13 +14,13 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['console', 'console/', 'console'],
   ['create|wizard', 'create/ users/', 'create- cancel'],
   ['topology-files?', 'create/from-file cli/apply', 'topology-file'],
-  ['discovery', 'discovery/ no-harm/ exercise/', 'found'],
+  ['discovery', 'discovery/ no-harm/ exercise/write-up', 'found'],
   ['grouping|put-together|belongs-to|fragment', 'discovery/ addresses/ no-harm/', 'found'],
   ['drills?', 'drill/ programs/ data-safety/standing-still', 'drill'],
-  ['exercise|transcripts?', 'learning/ console/exercises', 'learning handout'],
+  ['exercise|transcripts?', 'exercise/', 'exercise-steps handout'],
   ['export', 'export/'],
   ['failover', 'failover/ data-safety/ no-harm/everyone', 'failover handover-'],
-  ['findings?|diagnosis|diagnostics|evidence|logs', 'findings/ exercise/', 'exercise'],
+  ['findings?|diagnosis|diagnostics|evidence|logs', 'findings/ exercise/write-up', 'exercise'],
   ['lease|locks|run-operation', 'lock/ cli/locked cli/interrupted states/'],
   ['lifecycle|node-actions|persistence', 'data-safety/ verify/ states/', 'node-states whole-topology'],
   ['mask|secrets|credentials|password|access', 'secrets/ users/ create/own-password'],
@@ -80,7 +80,7 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
 const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^webview-ui\//, ['test/page/']],
   [/^(package(-lock)?\.json|scripts\/(build|package))/, pathsOf('cli/package')],
-  [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/lab/', ...pathsOf('lab/')]],
+  [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/runner/', ...pathsOf('runner/')]],
 ];
 
 /** The long tests that guard a file of the project, as beginnings of their paths. */

@@ -1,4 +1,4 @@
-import { ensureStockClients } from '../../test/engine/connection-code/client-programs';
+import { ensureStockClients } from '../../test/fixtures/client-programs';
 import { programOf } from '../../test/lab/engines/program';
 import { busyboxImage, ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../../test/lab/images';
 import type { Say } from '../../test/lab/say';

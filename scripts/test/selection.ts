@@ -19,7 +19,7 @@ export interface Selection {
 
 const FOR_RELEASE = /\bRELEASE\b|\b(forRelease|on(Every)?Servers?)\(/;
 
-/** What gives tests a tag besides its name in quotes or in `@module-tag`: the exports of test/engine/core.ts. */
+/** What gives tests a tag besides its name in quotes or in `@module-tag`: the exports of test/fixtures/variants.ts. */
 const GIVEN_BY: Readonly<Record<string, RegExp>> = {
   core: /CORE\b|\bonRows\b/,
   slow: /\bSLOW_CORE\b/,

@@ -10,7 +10,7 @@ import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { ProgramObserver } from '../../src/operations/observe-programs';
 import { removeTopology } from '../../src/operations/remove-topology';
-import { ensureStockClients } from '../engine/connection-code/client-programs';
+import { ensureStockClients } from '../fixtures/client-programs';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { uniqueName } from '../lab/run-record';
 import type { Say } from '../lab/say';

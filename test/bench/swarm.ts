@@ -16,7 +16,7 @@ import { createTopology } from '../../src/operations/create/create-topology';
 import { moveSlots } from '../../src/operations/migration/move-slots';
 import { Migrations } from '../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../src/operations/remove-topology';
-import { firstSlots, master, moveOf } from '../engine/migration/testbed';
+import { firstSlots, master, moveOf } from '../fixtures/slot-moves';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { copyImage, removeContainers } from '../lab/engines/docker-at';
 import { Swarm } from '../lab/engines/swarm';

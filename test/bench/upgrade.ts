@@ -2,7 +2,7 @@ import type { Shape, Spec } from '../../src/domain/spec';
 import { deleteBackup } from '../../src/operations/backup/create-backup';
 import { runFailover } from '../../src/operations/failover/run-failover';
 import { rollingRestart } from '../../src/operations/restart/rolling-restart';
-import { Fixture, work } from '../engine/create/fixture';
+import { Fixture, work } from '../fixtures/fixture';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import type { Say } from '../lab/say';

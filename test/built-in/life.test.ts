@@ -1,4 +1,3 @@
-// @module-tag all
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -121,7 +120,7 @@ describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
     expect(statSync(join(folder, 'containers')).mode & 0o2000).toBe(0);
   });
 
-  test('a server of an image runs, and is reached at its published port', { tags: ['all'] }, async () => {
+  test('a server of an image runs, and is reached at its published port', async () => {
     // Unlike the other tests' image, it has bash.
     const image = 'redis:8.0';
     await ensureImages([image], () => {});

@@ -1,4 +1,3 @@
-// @module-tag all
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

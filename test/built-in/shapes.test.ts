@@ -1,4 +1,3 @@
-// @module-tag all
 // @module-tag release
 /** A journey for each shape, as on Docker: what a person sees must not depend on the engine. */
 import '../journey/create-replication.test';

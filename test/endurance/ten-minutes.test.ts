@@ -3,9 +3,9 @@ import { keySlot } from '../../src/domain/slots/key-slot';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { render } from '../../src/domain/text';
 import { observedRole, selfPeer } from '../../src/domain/topology';
-import { SERVERS } from '../engine/core';
-import { Fixture } from '../engine/create/fixture';
-import { Watch } from '../engine/findings/watch';
+import { Watch } from '../fixtures/findings-watch';
+import { Fixture } from '../fixtures/fixture';
+import { SERVERS } from '../fixtures/variants';
 import { Machine } from './machine';
 
 /** How long nothing may be found, ms; a shorter time by hand: HEALTHY_MINUTES=1. */

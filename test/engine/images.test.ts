@@ -1,7 +1,7 @@
 // @module-tag core
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { ByHand } from './discovery/by-hand';
+import { ByHand } from '../fixtures/by-hand';
 
 /** What the official images of Redis 8 do, and what we must live with: images that are built here do it too. */
 const hand = new ByHand();

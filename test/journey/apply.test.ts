@@ -4,7 +4,7 @@ import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 import { createBackup } from '../../src/operations/backup/create-backup';
 import { exportBackup } from '../../src/operations/backup/export-backup';
-import { Fixture, node, work } from '../engine/create/fixture';
+import { Fixture, node, work } from '../fixtures/fixture';
 import { journey } from './journey';
 import type { Testbed } from './testbed';
 import { readableTerminal, seeTerminal } from './text';

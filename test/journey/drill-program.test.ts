@@ -4,7 +4,7 @@ import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { Spec } from '../../src/domain/spec';
-import { quickFailover } from '../engine/create/fixture';
+import { quickFailover } from '../fixtures/fixture';
 import { projectDir } from '../lab/paths';
 import { Dashboard } from './dashboard';
 import { firstShard } from './handover';

@@ -1,7 +1,7 @@
 // @module-tag prefer-docker
 import { expect } from 'vitest';
-import { quickFailover } from '../engine/create/fixture';
 import { endPrograms, startPrograms } from '../engine/programs/run-program';
+import { quickFailover } from '../fixtures/fixture';
 import { Dashboard } from './dashboard';
 import { firstShard } from './handover';
 import { journey } from './journey';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import { resolveEndpoint } from '../../src/docker/endpoint';
-import { Fixture } from '../engine/create/fixture';
+import { Fixture } from '../fixtures/fixture';
 import { copyImage } from '../lab/engines/docker-at';
 import { Podman } from '../lab/engines/podman';
 import { SecondDockerd } from '../lab/engines/second-dockerd';

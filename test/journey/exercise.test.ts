@@ -1,12 +1,12 @@
 // @module-tag docker
 import { expect } from 'vitest';
-import { ByHand, ports } from '../engine/discovery/by-hand';
 import {
   brokenCluster,
   clusterCheck,
   replicationByAddress,
   sentinelsOnTheHost,
 } from '../engine/exercise/write-up';
+import { ByHand, ports } from '../fixtures/by-hand';
 import { Dashboard } from './dashboard';
 import { type JourneyContext, journey } from './journey';
 import { rowOf } from './tree';

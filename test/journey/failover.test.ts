@@ -1,6 +1,6 @@
 // @module-tag core
 import { expect } from 'vitest';
-import { quickFailover } from '../engine/create/fixture';
+import { quickFailover } from '../fixtures/fixture';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { journey } from './journey';

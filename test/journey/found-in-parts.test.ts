@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect } from 'vitest';
-import { ByHand } from '../engine/discovery/by-hand';
+import { ByHand } from '../fixtures/by-hand';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
 import { rowOf, seeRow } from './tree';

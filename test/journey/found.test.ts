@@ -1,7 +1,7 @@
 // @module-tag docker
 import { randomInt } from 'node:crypto';
 import { expect } from 'vitest';
-import { ByHand } from '../engine/discovery/by-hand';
+import { ByHand } from '../fixtures/by-hand';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { journey } from './journey';

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { LESSONS } from '../../src/domain/exercise/lessons';
 import type { StepId } from '../../src/domain/exercise/progress';
-import { RELEASE } from '../engine/core';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';
 import { chinese } from './chinese';
@@ -79,6 +78,6 @@ journey(
     container: 'Redis 拓扑',
     viewport: { width: 1440, height: 900 },
     timeout: 3 * 180_000,
-    ...RELEASE,
+    tags: ['release'],
   },
 );

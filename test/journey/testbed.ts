@@ -3,7 +3,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import type { Shape, Spec } from '../../src/domain/spec';
 import { deleteBackup } from '../../src/operations/backup/create-backup';
 import { removeByLabel } from '../../src/operations/remove-topology';
-import { Fixture } from '../engine/create/fixture';
+import { Fixture } from '../fixtures/fixture';
 import { nextPorts } from '../lab/port-blocks';
 import { uniqueName } from '../lab/run-record';
 import { eventually } from './eventually';

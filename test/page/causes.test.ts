@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { evaluateNow } from '../../src/domain/findings/evaluate-rules';
-import { container } from '../unit/findings/broken';
+import { container } from '../fixtures/offline/broken';
 import { pages } from './open-page';
 import { button, deck, deckWords, rail } from './parts';
 import { NOW } from './snapshots/nodes';

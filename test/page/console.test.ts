@@ -9,7 +9,7 @@ import { cluster } from './snapshots/cluster';
 import { sentinel } from './snapshots/sentinel';
 
 const { open } = pages();
-const ALL = { tags: ['all'] };
+const ALL = { tags: ['long'] };
 
 const callsOf = async ({ sent }: Opened, action: string) =>
   (await sent()).flatMap((one) =>

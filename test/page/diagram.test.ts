@@ -324,7 +324,7 @@ test.each([
   [1092, 810, true],
 ])(
   'what a click opens is in sight at %i×%i, console: %s',
-  { tags: ['all'] },
+  { tags: ['long'] },
   async (width, height, isConsoleOpen) => {
     const o = await open({ width, height, kept: { isConsoleOpen } });
     await o.show(cluster(), {}, { history: fiveMinutes(cluster()) });

@@ -84,7 +84,7 @@ test.each([
 });
 
 test('a wrong MEET from a terminal stays explained after the node has given up', {
-  tags: ['all'],
+  tags: ['long'],
 }, async () => {
   const { page, show, close } = await open();
   const calm: PageSnapshot = { ...cluster({ name: 'learn' }), exercise: { shape: 'cluster', done: 0 } };
@@ -104,7 +104,7 @@ test('a wrong MEET from a terminal stays explained after the node has given up',
 });
 
 test('in a topology called “sentinel”, the sentinels’ cards keep their whole names', {
-  tags: ['all'],
+  tags: ['long'],
 }, async () => {
   const { page, show, close } = await open();
   const nodes = sentinel().nodes.map((node) => ({ ...node, name: node.name.replace('sessions-s', 's') }));
@@ -133,7 +133,7 @@ test.each(
     [theme, 676, 610] as const,
     [theme, 1092, 810] as const,
   ]),
-)('task, feedback and buttons are in sight: %s, %i×%i', { tags: ['all'] }, async (theme, width, height) => {
+)('task, feedback and buttons are in sight: %s, %i×%i', { tags: ['long'] }, async (theme, width, height) => {
   const isChinese = theme !== 'light';
   const { page, show, close } = await open({ theme, width, height, lang: isChinese ? 'zh-cn' : 'en' });
   const unfair: PageSnapshot = {

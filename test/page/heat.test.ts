@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import type { SlotMetric, SlotStats } from '../../src/domain/slots/slot-stats';
 import type { CallResult, PageSnapshot } from '../../src/protocol';

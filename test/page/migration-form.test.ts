@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import { text } from '../../src/domain/text';
 import { type Opened, pages } from './open-page';

@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import { type Opened, pages } from './open-page';
 import { button, calls, deck, deckWords, rail } from './parts';

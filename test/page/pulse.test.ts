@@ -57,7 +57,7 @@ test('a kill, a failover, a migration and a backup have different pins', async (
   await o.close();
 });
 
-test('the chart is below the diagram, and only there with traffic', { tags: ['all'] }, async () => {
+test('the chart is below the diagram, and only there with traffic', { tags: ['long'] }, async () => {
   const o = await open();
   await o.show(replication(), {}, { history: traffic((s) => (s % 20 === 0 ? 2 : 0)) });
   expect(await pulse(o).count()).toBe(0);

@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import type { TimelineEntry } from '../../src/domain/timeline/entry';
 import { type Opened, pages } from './open-page';
@@ -125,7 +125,7 @@ test('a hundred entries are in the document at most', async () => {
   await o.close();
 });
 
-test('an unchanged activity is not drawn again', { tags: ['all'] }, async () => {
+test('an unchanged activity is not drawn again', { tags: ['long'] }, async () => {
   const o = await open();
   await o.show(sentinel());
   const reads = await o.page.evaluate(
@@ -341,7 +341,7 @@ test('what happened to a node stands beneath its facts', async () => {
 });
 
 test('an error can be closed, and outlasts neither the next success nor two minutes', {
-  tags: ['all'],
+  tags: ['long'],
 }, async () => {
   const o = await open({ clock: true });
   await o.show(replication());

@@ -167,14 +167,14 @@ async function take(name: string, ending: string, options: Options = {}, transla
 
 for (const theme of THEMES) {
   test(`each state is drawn in ${theme}`, {
-    tags: theme === 'dark' ? ['all'] : ['all', 'release'],
+    tags: theme === 'dark' ? ['long'] : ['release'],
     timeout: 300_000,
   }, async () => {
     for (const name of Object.keys(STATES)) await take(name, theme, { theme });
   });
 }
 
-test('each state is drawn in Chinese', { tags: ['all'], timeout: 300_000 }, async () => {
+test('each state is drawn in Chinese', { tags: ['long'], timeout: 300_000 }, async () => {
   const translations = chinese();
   for (const name of Object.keys(STATES)) await take(name, 'zh-cn', { lang: 'zh-cn' }, translations);
 });
@@ -182,7 +182,7 @@ test('each state is drawn in Chinese', { tags: ['all'], timeout: 300_000 }, asyn
 // The other pictures are 1100 pixels wide. 290 is what a panel 580 wide has to offer at 200 %.
 for (const width of [290, 500, 1800]) {
   test(`each state fits a page ${width} pixels wide`, {
-    tags: width === 290 ? ['all'] : ['all', 'release'],
+    tags: width === 290 ? ['long'] : ['release'],
     timeout: 300_000,
   }, async () => {
     for (const name of Object.keys(STATES)) await take(name, String(width), { width });
@@ -191,7 +191,7 @@ for (const width of [290, 500, 1800]) {
 
 test.each(['en', 'zh-cn'])(
   'no status is cut off at usual widths in %s',
-  { tags: ['all'], timeout: 120_000 },
+  { tags: ['long'], timeout: 120_000 },
   async (lang) => {
     for (const name of ['mid-failover', 'cluster-failover', 'half-silent', 'troubled', 'copying', 'moving']) {
       const o = await show(name, { lang }, lang === 'en' ? {} : chinese());

@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import { type Opened, pages } from './open-page';
 import { button, calls } from './parts';
@@ -143,7 +143,10 @@ test('slots on their way are told where they go', async () => {
   await o.close();
 });
 
-test('going through the slots of a hundred nodes is fluid', { tags: ['all'], timeout: 120_000 }, async () => {
+test('going through the slots of a hundred nodes is fluid', {
+  tags: ['long'],
+  timeout: 120_000,
+}, async () => {
   const o = await open();
   await o.show(hundredNodes());
   await ribbon(o).focus();

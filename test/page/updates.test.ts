@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { expect, test } from 'vitest';
 import type { PageSnapshot, ToPage } from '../../src/protocol';
 import { diff } from '../../src/ui/panel/page-feed';
@@ -173,7 +173,7 @@ test('a change of state is announced, and not that the same trouble is a second 
 });
 
 test('an update of a hundred nodes costs little script', {
-  tags: ['all'],
+  tags: ['long'],
   timeout: 120_000,
 }, async () => {
   const { page, show, close } = await open({ reducedMotion: false });
@@ -190,7 +190,7 @@ test('an update of a hundred nodes costs little script', {
   await close();
 });
 
-test('half an hour of updates leaves memory where it was', { tags: ['all'], timeout: 120_000 }, async () => {
+test('half an hour of updates leaves memory where it was', { tags: ['long'], timeout: 120_000 }, async () => {
   const { page, show, close } = await open();
   await show(cluster());
   const { heapKb, domNodes } = await growth(page, cluster());

@@ -3,10 +3,10 @@ import { errorMessage } from '../../src/domain/failure';
 import type { TopologySnapshot } from '../../src/domain/snapshot';
 import type { Shape, Spec } from '../../src/domain/spec';
 import { removeByLabel } from '../../src/operations/remove-topology';
-import { Fixture } from '../engine/create/fixture';
+import { Fixture } from '../fixtures/fixture';
+import { RoundTrip } from '../fixtures/generated-data/round-trip';
 import { LAB_IMAGES } from '../lab/images';
 import type { Say } from '../lab/say';
-import { RoundTrip } from '../oracle/round-trip';
 
 /** So many consecutive seeds share a topology. A hundred seeds cover every shape on every server. */
 const SEEDS_PER_TOPOLOGY = 7;

@@ -14,8 +14,8 @@ import type { JoiningNode, TopologySnapshot } from '../../src/domain/snapshot';
 import { render } from '../../src/domain/text';
 import { nodeAt, observedRole, topologyStructure } from '../../src/domain/topology';
 import { topologyHealth } from '../../src/domain/topology-health';
-import { work } from '../engine/create/fixture';
-import { lines } from '../engine/repair/repairer';
+import { work } from '../fixtures/fixture';
+import { lines } from '../fixtures/repairer';
 import { pickOne } from '../lab/random';
 
 /** Findings wait up to 30 s before they are told, and several repairs may be needed. ms */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { name as packageName, version } from '../../package.json';
 import { resolveEndpoint } from '../../src/docker/endpoint';
-import { Fixture } from '../engine/create/fixture';
+import { Fixture } from '../fixtures/fixture';
 import { removeNamed } from '../lab/engines/remove-named';
 import { Wire } from '../lab/engines/wire';
 import { freshClone } from '../lab/fresh-clone';

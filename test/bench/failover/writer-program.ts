@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { Fixture } from '../../engine/create/fixture';
+import { Fixture } from '../../fixtures/fixture';
 import { underWrite } from './under-write';
 
 /** Writes to the topology with the given id until its parent sends a message (under-write-apart.ts). */

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { containerOf } from '../../../src/domain/topology';
+import { missing } from '../../fixtures/slot-data';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import type { Say } from '../../lab/say';
 import { type BenchCluster, SLOTS } from './bench-cluster';
-import { missing } from './slot-data';
 
 const RUNS = 3;
 const exec = promisify(execFile);

@@ -12,8 +12,8 @@ import { createTopology } from '../../../src/operations/create/create-topology';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
+import { fill } from '../../fixtures/slot-data';
 import { uniqueName } from '../../lab/run-record';
-import { fill } from './slot-data';
 
 /** How many slots each measurement moves. */
 export const SLOTS = 4096;

@@ -9,9 +9,9 @@ import { observedRole, ownSlots } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { missing } from '../../fixtures/slot-data';
 import { randomNumbers } from '../../lab/random';
 import type { Say } from '../../lab/say';
-import { missing } from './slot-data';
 
 const work = { signal: new AbortController().signal, step() {} };
 

@@ -4,8 +4,8 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole, ownSlots } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { tags } from '../../fixtures/slot-data';
 import { requireContainerAddresses } from '../../lab/container-addresses';
-import { tags } from './slot-data';
 
 /** Operations are begun this often, whether or not those before have ended. ms */
 const EVERY_MS = 2;

@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 import { exportBackup } from '../../../src/app/backup';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { Fixture, node, pollTopology, work } from '../../engine/create/fixture';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import { projectDir } from '../../lab/paths';

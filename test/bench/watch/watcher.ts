@@ -7,7 +7,7 @@ import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Timelines } from '../../../src/monitor/timelines';
 import { PageFeed } from '../../../src/ui/panel/page-feed';
-import { NO_RECORDS } from '../../unit/panel/no-records';
+import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
 /** What the bench tells this process. */
 export interface Order {

@@ -5,13 +5,13 @@ import { silentLog } from '../../../src/domain/log';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { addServers } from '../../../src/ui/commands/addresses';
 import { SavedAddresses } from '../../../src/ui/saved-addresses';
+import { window } from '../../fixtures/offline/fake-vscode';
 import { freePort } from '../../lab/free-port';
 import { PlainServers } from '../../lab/plain-servers';
-import { window } from '../../unit/fake-vscode';
 
 // Files share their modules, but not what the editor has shown.
 vi.hoisted(() => vi.resetModules());
-vi.mock('vscode', () => import('../../unit/fake-vscode'));
+vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
 
 /** Types the address of a server whose password is s3cret, and cancels any further prompt. */
 async function add(login: string, earlier: string[] = []) {

@@ -9,7 +9,6 @@ import { programOf } from '../../lab/engines/program';
 import { ADDRESS_PACKAGINGS, type AddressPackaging, onLoopbackAliases } from '../../search/setups/packaging';
 import { reserveSite } from '../../search/setups/project';
 import { type Service, type Shape, serversOf } from '../../search/setups/setup';
-import { RELEASE } from '../core';
 import { PackagedServers } from '../discovery/packaged-servers';
 import { diagnoseAt } from './diagnose-at';
 
@@ -55,7 +54,7 @@ function nameFor(services: readonly Service[]): string {
 for (const shape of ['sentinel', 'cluster'] as const)
   test(
     `${shape}, however it is reached: each server once and no alarm, also after a failover`,
-    shape === 'cluster' ? {} : RELEASE,
+    shape === 'cluster' ? {} : { tags: ['release'] },
     async () => {
       const servers = await start(shape);
       // The first connection reaches a replica.

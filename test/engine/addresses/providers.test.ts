@@ -11,7 +11,7 @@ import { freePort } from '../../lab/free-port';
 import { type PlainServer, PlainServers, says } from '../../lab/plain-servers';
 import { diagnoseAt } from './diagnose-at';
 
-vi.mock('vscode', () => import('../../unit/fake-vscode'));
+vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
 
 let servers: PlainServers;
 beforeEach(() => {

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { startWithInput } from '../../fixtures/command-line';
 import { makeCertificates } from '../../lab/engines/certificates';
 import { Wire } from '../../lab/engines/wire';
 import { freePort } from '../../lab/free-port';
 import { type PlainServer, PlainServers, says } from '../../lab/plain-servers';
-import { startWithInput } from '../cli/command-line';
 
 let servers: PlainServers;
 beforeEach(() => {

@@ -5,10 +5,10 @@ import { Failure } from '../../../src/domain/failure';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import type { Text } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
-import { deleteBackupsOf } from '../../search/backups';
-import { node, quickFailover, work } from '../create/fixture';
-import { isMaster } from '../restart/checked-data';
-import { ApplyFixture, only } from './apply-fixture';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { isMaster } from '../../fixtures/checked-data';
+import { node, quickFailover, work } from '../../fixtures/fixture';
 import { atNewPoint } from './interrupt';
 
 const fixture = new ApplyFixture();

@@ -12,9 +12,9 @@ import { Cancelled } from '../../../src/domain/failure';
 import { slotsByMaster } from '../../../src/domain/migration/moves';
 import { sizesOf } from '../../../src/domain/scaling/sizes';
 import { countSlots } from '../../../src/domain/slots/slot-ranges';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
 import { projectDir } from '../../lab/paths';
-import { deleteBackupsOf } from '../../search/backups';
-import { ApplyFixture, only } from './apply-fixture';
 import { atNewPoint } from './interrupt';
 
 const fixture = new ApplyFixture();

@@ -5,10 +5,9 @@ import { LossRefused } from '../../../src/domain/loss';
 import { render } from '../../../src/domain/text';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { killNodes } from '../../../src/operations/lifecycle';
+import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
+import { Fixture, work } from '../../fixtures/fixture';
 import { serverImage } from '../../lab/chosen-image';
-import { CORE } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { ApplyFixture, file, only } from './apply-fixture';
 
 const fixture = new ApplyFixture();
 const mb = (n: number): string => String(n * 2 ** 20);
@@ -24,7 +23,7 @@ async function crashAndStart(): Promise<void> {
 }
 
 test('an edited file changes size and settings, for good and in every window', {
-  ...CORE,
+  tags: ['core'],
   timeout: 120_000,
 }, async () => {
   await fixture.begin('replication', 'redis:7.0', { replicas: 0, extraConfig: ['timeout 300'] });

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { fieldsOf } from '../../../src/domain/parse/sentinel';
 import { sizesOf } from '../../../src/domain/scaling/sizes';
 import { render } from '../../../src/domain/text';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { Unavailable } from '../../lab/unavailable';
-import { forRelease, testRows } from '../core';
 import { whileWriting } from '../scaling/cluster-writer';
-import { ApplyFixture, only } from './apply-fixture';
 
 const fixture = new ApplyFixture();
 

@@ -9,9 +9,9 @@ import { ownConnection } from '../../../src/operations/node-handle';
 import * as comparison from '../../../src/operations/restart/compare-replica';
 import { compareReplica } from '../../../src/operations/restart/compare-replica';
 import { BackedOut } from '../../../src/operations/restart/restart-all';
-import { pollTopology, work } from '../create/fixture';
-import { backupsOf, isMaster, versions } from '../restart/checked-data';
-import { ApplyFixture, only } from './apply-fixture';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { backupsOf, isMaster, versions } from '../../fixtures/checked-data';
+import { pollTopology, work } from '../../fixtures/fixture';
 
 const fixture = new ApplyFixture();
 afterEach(async () => {

@@ -7,9 +7,9 @@ import { render, type Text } from '../../../src/domain/text';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { pollTopology, work } from '../create/fixture';
-import { isMaster, versions } from '../restart/checked-data';
-import { ApplyFixture, file, only } from './apply-fixture';
+import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
+import { isMaster, versions } from '../../fixtures/checked-data';
+import { pollTopology, work } from '../../fixtures/fixture';
 
 const fixture = new ApplyFixture();
 

@@ -10,9 +10,9 @@ import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { Fixture, node, work } from '../create/fixture';
+import { heldContainers, savedVolumes } from '../../fixtures/backup-remains';
+import { Fixture, node, work } from '../../fixtures/fixture';
 import { contents, everyKind, mastersOf, send } from './every-kind';
-import { heldContainers, savedVolumes } from './remains';
 import { restoreAndDie } from './restore-and-die';
 
 const fixture = new Fixture();

@@ -15,8 +15,8 @@ import { dataMasters } from '../../../src/operations/backup/data-masters';
 import { withLoaded } from '../../../src/operations/backup/loaded-server';
 import { loadedModules } from '../../../src/operations/backup/modules';
 import { openTarget } from '../../../src/operations/backup/restore-target';
-import { deleteBackupsOf } from '../../search/backups';
-import { Fixture, node, work } from '../create/fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const IMAGE = 'redis:8.0';
 const fixture = new Fixture();

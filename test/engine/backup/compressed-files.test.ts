@@ -14,7 +14,7 @@ import { inspectFile, measure } from '../../../src/operations/backup/data-file';
 import { findData } from '../../../src/operations/backup/data-sources';
 import { assertCanDecompress, importData } from '../../../src/operations/backup/import-data';
 import { loadSeed } from '../../../src/operations/backup/load-seed';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 import { compress } from './compress';
 
 const fixture = new Fixture();

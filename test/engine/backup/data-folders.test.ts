@@ -23,8 +23,8 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { idle } from '../../../src/operations/backup/consistent-save';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
-import { AppFixture } from '../create/app-fixture';
-import { pollTopology, work } from '../create/fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { pollTopology, work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 const root = mkdtempSync(join(tmpdir(), 'data folders '));

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

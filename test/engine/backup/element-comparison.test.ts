@@ -4,7 +4,7 @@ import { type Command, infoOf, runIn, type Server } from '../../../src/operation
 import { ownConnection } from '../../../src/operations/node-handle';
 import { digestsOf, isSameDigest } from '../../../src/operations/restart/key-digests';
 import type { NodeConnection } from '../../../src/redis/connection';
-import { Fixture, node } from '../create/fixture';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const KEY = Buffer.from('k');

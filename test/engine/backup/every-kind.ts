@@ -3,7 +3,7 @@ import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole } from '../../../src/domain/topology';
 import { ServerError } from '../../../src/redis/reply';
-import type { Fixture } from '../create/fixture';
+import type { Fixture } from '../../fixtures/fixture';
 
 type Command = readonly (string | Buffer)[];
 

@@ -8,11 +8,11 @@ import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { runRepair } from '../../../src/operations/repair/run-repair';
 import { NodeConnection } from '../../../src/redis/connection';
-import { deleteBackupsOf } from '../../search/backups';
-import { AppFixture } from '../create/app-fixture';
-import { work } from '../create/fixture';
-import { master, moveOf } from '../migration/testbed';
-import { agreed, Repairer } from '../repair/repairer';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
+import { master, moveOf } from '../../fixtures/slot-moves';
 
 const fixture = new AppFixture();
 afterEach(() => vi.restoreAllMocks());

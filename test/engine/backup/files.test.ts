@@ -10,11 +10,11 @@ import { Cancelled, type Failure, failureSentence } from '../../../src/domain/fa
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
-import { dataSet } from '../../oracle/data-set';
-import { dataPorts } from '../../oracle/round-trip';
-import { type Contents, readData, writeData } from '../../oracle/servers';
-import { Fixture, node, work } from '../create/fixture';
-import { savedVolumes } from './remains';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { dataSet } from '../../fixtures/generated-data/data-set';
+import { dataPorts } from '../../fixtures/generated-data/round-trip';
+import { type Contents, readData, writeData } from '../../fixtures/generated-data/servers';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'test', '0.0.0');

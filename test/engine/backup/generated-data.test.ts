@@ -1,7 +1,5 @@
-// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { DataRounds } from '../../search/data-rounds';
-import { CORE } from '../core';
 
 const rounds = new DataRounds();
 afterAll(() => rounds.close(), 60_000);
@@ -14,8 +12,10 @@ async function expectUnchanged(...seeds: number[]): Promise<void> {
 }
 
 // The seed also decides the shape and the server. `npm run search -- --data` tries many more.
-test('replication: generated data survives backup, add, failover, restore and remove', CORE, () =>
-  expectUnchanged(7, 11),
+test(
+  'replication: generated data survives backup, add, failover, restore and remove',
+  { tags: ['prefer-docker'] },
+  () => expectUnchanged(7, 11),
 );
 test('sentinel: generated data survives backup, add, failover, restore and remove', () =>
   expectUnchanged(17));

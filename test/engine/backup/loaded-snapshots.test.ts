@@ -19,13 +19,13 @@ import { killNodes } from '../../../src/operations/lifecycle';
 import { ownConnection } from '../../../src/operations/node-handle';
 import { removeByLabel } from '../../../src/operations/remove-topology';
 import { NodeConnection } from '../../../src/redis/connection';
-import { deleteBackupsOf } from '../../search/backups';
-import { forRelease, testRows } from '../core';
-import { AppFixture } from '../create/app-fixture';
-import { node, pollTopology, work } from '../create/fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { node, pollTopology, work } from '../../fixtures/fixture';
+import { pathOf } from '../../fixtures/restore-path';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { contents, everyKind, loadFunctions, mastersOf, send } from './every-kind';
 import { restoreAndDie } from './restore-and-die';
-import { pathOf } from './restore-path';
 
 const fixture = new AppFixture();
 const SOON = { timeout: 60_000, interval: 50 };

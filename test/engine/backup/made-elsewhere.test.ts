@@ -6,8 +6,8 @@ import { Cancelled } from '../../../src/domain/failure';
 import { announceFor } from '../../../src/operations/announce-endpoints';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreAnew, restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { work } from '../create/fixture';
-import { ByHand, ports } from '../discovery/by-hand';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const hand = new ByHand();
 afterAll(() => hand.dispose(), 60_000);

@@ -14,8 +14,8 @@ import { resetMaster } from '../../../src/operations/backup/module-data';
 import { loadedModules } from '../../../src/operations/backup/modules';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { openTarget } from '../../../src/operations/backup/restore-target';
+import { Fixture, node, work } from '../../fixtures/fixture';
 import { Unavailable } from '../../lab/unavailable';
-import { Fixture, node, work } from '../create/fixture';
 import { loadFunctions } from './every-kind';
 
 /** The official image has the modules. The one built from Debian's packages has only RediSearch 1. */

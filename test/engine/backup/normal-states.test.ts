@@ -6,9 +6,9 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf, ownSlots } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { AppFixture } from '../create/app-fixture';
-import { node, work } from '../create/fixture';
-import { savedVolumes } from './remains';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { node, work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 

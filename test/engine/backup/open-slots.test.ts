@@ -5,10 +5,10 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import { render } from '../../../src/domain/text';
 import { selfPeer } from '../../../src/domain/topology';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
-import { onServers } from '../core';
-import { AppFixture } from '../create/app-fixture';
-import { work } from '../create/fixture';
-import { master, plant } from '../migration/testbed';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { work } from '../../fixtures/fixture';
+import { master, plant } from '../../fixtures/slot-moves';
+import { onServers } from '../../fixtures/variants';
 
 const fixture = new AppFixture();
 

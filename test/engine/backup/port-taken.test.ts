@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { work } from '../create/fixture';
-import { headOf } from '../data-safety/shards';
-import { createTestbed } from '../data-safety/testbed';
+import { work } from '../../fixtures/fixture';
+import { headOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
 /** The ports that temporary servers try first. */
 const ports = vi.hoisted((): number[] => []);
@@ -16,7 +16,7 @@ vi.mock('node:crypto', async (original) => {
   return { ...crypto, randomInt };
 });
 
-const { fixture, create, keepsAll, put } = createTestbed();
+const { fixture, create, keepsAll, put } = topologiesPerTest();
 
 /** On the built-in engine, all containers share this machine's ports. */
 test('another server on the port of the temporary one is not mistaken for the backup', async () => {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { expireWork } from '../expire-work';
+import { expireWork } from '../../fixtures/expire-work';
 
 /** Restores in a process of its own, and kills it when a step is reached and `then` has finished. */
 export async function restoreAndDie(

@@ -11,28 +11,26 @@ import { restoreAnew, restoreBackup } from '../../../src/operations/backup/resto
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
-import { forRelease, onRows } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { heldContainers, savedVolumes } from '../../fixtures/backup-remains';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { contents, everyKind, loadFunctions, mastersOf, send } from './every-kind';
-import { heldContainers, savedVolumes } from './remains';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
 /** Who may come in differs, for data goes over connections that must be let in. */
-onRows<[Shape, string, Partial<Spec>]>(
+testRows<[Shape, string, Partial<Spec>]>([
+  ['replication', 'redis:8.0', { auth: 'password' }],
+  ['sentinel', 'redis:8.0', {}],
+  ['cluster', 'redis:8.0', { auth: 'password' }],
+  forRelease(['replication', 'valkey/valkey:9.1', { auth: 'users' }]),
+  forRelease(['sentinel', 'valkey/valkey:9.1', { auth: 'password', persistence: 'rdb' }]),
+  ['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }],
+  forRelease(['cluster', 'redis:7.0', {}]),
+  forRelease(['replication', 'valkey/valkey:8.1', { persistence: 'none' }]),
+])(
   '%s, %s, %j: every key comes back, into the same topology and into a new one',
-  [
-    ['replication', 'redis:8.0', { auth: 'password' }],
-    ['sentinel', 'redis:8.0', {}],
-    ['cluster', 'redis:8.0', { auth: 'password' }],
-    forRelease(['replication', 'valkey/valkey:9.1', { auth: 'users' }]),
-    forRelease(['sentinel', 'valkey/valkey:9.1', { auth: 'password', persistence: 'rdb' }]),
-    ['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }],
-    forRelease(['cluster', 'redis:7.0', {}]),
-    forRelease(['replication', 'valkey/valkey:8.1', { persistence: 'none' }]),
-  ],
-  120_000,
   async (shape, image, changes) => {
     const secrets = changes.auth === 'password' ? { password: 'pw-of-the-test' } : {};
     const topology = await fixture.create(await fixture.spec(shape, image, changes), secrets);
@@ -68,6 +66,7 @@ onRows<[Shape, string, Partial<Spec>]>(
     await deleteBackup(await fixture.engine(), backup.id);
     expect(await savedVolumes(await fixture.engine(), topology.name)).toEqual([]);
   },
+  120_000,
 );
 
 test.each<[Shape, RemovalWay, Partial<Spec>, string]>([

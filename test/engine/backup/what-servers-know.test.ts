@@ -2,8 +2,8 @@ import { afterAll, expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { Fixture, node, work } from '../../fixtures/fixture';
 import { ensureImages } from '../../lab/images';
-import { Fixture, node, work } from '../create/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

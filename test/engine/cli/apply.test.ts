@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
-import { dataSet } from '../../oracle/data-set';
-import { dataPorts } from '../../oracle/round-trip';
-import { writeData } from '../../oracle/servers';
-import { savedVolumes } from '../backup/remains';
-import { backupsOf } from '../restart/checked-data';
-import { cli, start, succeed } from './command-line';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { backupsOf } from '../../fixtures/checked-data';
+import { cli, start, succeed } from '../../fixtures/command-line';
+import { dataSet } from '../../fixtures/generated-data/data-set';
+import { dataPorts } from '../../fixtures/generated-data/round-trip';
+import { writeData } from '../../fixtures/generated-data/servers';
 import { type ProjectFile, ProjectFolder } from './project-folder';
 
 const project = new ProjectFolder();

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { LABEL } from '../../../src/docker/labels';
+import { COMMAND, cli } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 import { copyImage } from '../../lab/engines/docker-at';
 import { SecondDockerd } from '../../lab/engines/second-dockerd';
 import { projectDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
-import { Fixture } from '../create/fixture';
-import { COMMAND, cli } from './command-line';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

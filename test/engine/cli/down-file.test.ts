@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { topologyFile } from '../../../src/domain/topology-file';
-import { Fixture } from '../create/fixture';
-import { cli } from './command-line';
+import { cli } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'down-'));

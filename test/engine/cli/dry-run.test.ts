@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { ownSlots } from '../../../src/domain/topology';
-import { Fixture, node } from '../create/fixture';
-import { backupsOf, isMaster, withTopology } from '../restart/checked-data';
-import { cli, succeed } from './command-line';
+import { backupsOf, isMaster, withTopology } from '../../fixtures/checked-data';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

@@ -2,8 +2,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isTopologyFile } from '../../../src/domain/topology-file-name';
+import { succeed } from '../../fixtures/command-line';
 import { projectDir } from '../../lab/paths';
-import { succeed } from './command-line';
 
 const FOLDER = join(projectDir, 'docs', 'examples');
 

@@ -4,8 +4,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Fixture } from '../create/fixture';
-import { cli, start } from './command-line';
+import { cli, start } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'silent-'));

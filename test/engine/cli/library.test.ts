@@ -7,9 +7,9 @@ import { applicationOn } from '../../../src/app/application';
 import { startTopology } from '../../../src/cli/library';
 import { countSlots } from '../../../src/domain/slots/slot-ranges';
 import { text } from '../../../src/domain/text';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { Fixture, work } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
-import { savedVolumes } from '../backup/remains';
-import { Fixture, work } from '../create/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { ByHand } from '../discovery/by-hand';
-import { cli, startWithInput } from './command-line';
+import { ByHand } from '../../fixtures/by-hand';
+import { cli, startWithInput } from '../../fixtures/command-line';
 
 const hand = new ByHand();
 afterAll(() => hand.dispose());

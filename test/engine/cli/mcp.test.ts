@@ -1,9 +1,9 @@
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
 import { afterAll, expect, test } from 'vitest';
+import { succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
-import { Fixture } from '../create/fixture';
-import { succeed } from './command-line';
 
 const fixture = new Fixture();
 const client = new Client({ name: 'test', version: '1' });

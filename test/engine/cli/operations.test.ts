@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole } from '../../../src/domain/topology';
-import { Fixture, node } from '../create/fixture';
-import { cli } from './command-line';
+import { cli } from '../../fixtures/command-line';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'cli-'));

@@ -15,11 +15,10 @@ import { transformSync } from 'esbuild';
 import { load } from 'js-yaml';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { builtInFolder } from '../../../src/docker/built-in-engine';
+import { ensureStockClients, PYTHON } from '../../fixtures/client-programs';
+import { Fixture } from '../../fixtures/fixture';
 import { ensureImages } from '../../lab/images';
 import { cacheDir, projectDir } from '../../lab/paths';
-import { ensureStockClients, PYTHON } from '../connection-code/client-programs';
-import { RELEASE } from '../core';
-import { Fixture } from '../create/fixture';
 import { followTutorial } from './tutorial';
 
 const project = mkdtempSync(join(tmpdir(), 'npm-project-'));
@@ -90,7 +89,7 @@ test('the cluster of the vitest example loses a master, but no key', () => {
   expect(run(process.execPath, vitest, 'run', name)).toContain('1 passed');
 });
 
-test('the same example works in Jest, which runs it in a context of its own', RELEASE, () => {
+test('the same example works in Jest, which runs it in a context of its own', { tags: ['release'] }, () => {
   // Not among our dependencies: its 300 packages would slow down everybody's first install.
   const folder = join(cacheDir, 'jest');
   run('npm', 'install', '--prefix', folder, '--prefer-offline', '--no-audit', '--no-fund', 'jest@30.5.2');
@@ -100,7 +99,7 @@ test('the same example works in Jest, which runs it in a context of its own', RE
   expect(JSON.parse(report)).toMatchObject({ numPassedTests: 1, success: true });
 });
 
-test('the Python example survives a failover', RELEASE, async () => {
+test('the Python example survives a failover', { tags: ['release'] }, async () => {
   await ensureStockClients();
   write('example.py', documented('from redis.sentinel'));
   const call = 'import example; example.test_a_counter_survives_a_failover()';
@@ -119,7 +118,9 @@ interface Jobs {
   readonly gitlab: { test: { script: string[] } };
 }
 
-test('the jobs of GitHub and GitLab run the tests as they stand in the documentation', RELEASE, async () => {
+test('the jobs of GitHub and GitLab run the tests as they stand in the documentation', {
+  tags: ['release'],
+}, async () => {
   write('job.test.mjs', "console.log('TOPOLOGY', process.env.REDIS_TOPOLOGY);");
   const github = load(documented('runs-on:')) as Jobs['github'];
   const gitlab = load(documented('script:')) as Jobs['gitlab'];

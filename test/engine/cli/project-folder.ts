@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { ofName } from '../../../src/monitor/known-topologies';
-import { dataPorts } from '../../oracle/round-trip';
-import { type Contents, readData } from '../../oracle/servers';
-import { Fixture } from '../create/fixture';
+import { Fixture } from '../../fixtures/fixture';
+import { dataPorts } from '../../fixtures/generated-data/round-trip';
+import { type Contents, readData } from '../../fixtures/generated-data/servers';
 
 export interface ProjectFile {
   readonly name: string;

@@ -2,9 +2,9 @@ import { afterAll, expect, test } from 'vitest';
 import { CliSession } from '../../../src/app/cli-session';
 import { silentLog } from '../../../src/domain/log';
 import { containerOf } from '../../../src/domain/topology';
-import { describeRows, forRelease } from '../core';
-import { Fixture } from '../create/fixture';
-import { startWithInput, succeed } from './command-line';
+import { startWithInput, succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
+import { describeRows, forRelease } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
-import { runProgram } from '../connection-code/client-programs';
-import { Fixture } from '../create/fixture';
-import { COMMAND, cli } from './command-line';
+import { runProgram } from '../../fixtures/client-programs';
+import { COMMAND, cli } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 /** Leads to the engine of this machine, which takes it for another one: this address is no loopback address. */

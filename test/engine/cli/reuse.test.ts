@@ -9,8 +9,8 @@ import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/li
 import { readOffers, writeOffer } from '../../../src/docker/reuse-offers';
 import { removeVolume } from '../../../src/docker/volumes';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { Fixture } from '../create/fixture';
-import { cli, succeed } from './command-line';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const started: TestTopology[] = [];

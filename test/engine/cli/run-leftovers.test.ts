@@ -12,8 +12,8 @@ import { listLeaseVolumes, listTopologyVolumes, removeVolume } from '../../../sr
 import type { TemporaryState, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { Fixture, work } from '../create/fixture';
-import { succeed } from './command-line';
+import { succeed } from '../../fixtures/command-line';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'a job', '1.4.0');

@@ -3,11 +3,10 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ofName } from '../../../src/monitor/known-topologies';
+import { COMMAND, cli, type Started, start } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 import { serverImage } from '../../lab/chosen-image';
 import { projectDir } from '../../lab/paths';
-import { CORE } from '../core';
-import { Fixture } from '../create/fixture';
-import { COMMAND, cli, type Started, start } from './command-line';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -27,20 +26,18 @@ redis.set('a', 'b').then(async () => {
   process.exit(7);
 });`;
 
-test(
-  'a program gets a topology of its own, which is gone when it has ended, and its exit code is passed on',
-  CORE,
-  async () => {
-    const made = ['--shape', 'sentinel', '--password', ...IMAGE];
-    const { code, stdout, stderr } = await cli('run', ...made, '--', process.execPath, '-e', APPLICATION);
-    expect({ code, stdout, stderr }).toEqual({
-      code: 7,
-      stdout: expect.stringMatching(/^run-\w+ b\n$/),
-      stderr: '',
-    });
-    expect(await fixture.leftovers(stdout.split(' ')[0] ?? '')).toEqual([]);
-  },
-);
+test('a program gets a topology of its own, which is gone when it has ended, and its exit code is passed on', {
+  tags: ['core'],
+}, async () => {
+  const made = ['--shape', 'sentinel', '--password', ...IMAGE];
+  const { code, stdout, stderr } = await cli('run', ...made, '--', process.execPath, '-e', APPLICATION);
+  expect({ code, stdout, stderr }).toEqual({
+    code: 7,
+    stdout: expect.stringMatching(/^run-\w+ b\n$/),
+    stderr: '',
+  });
+  expect(await fixture.leftovers(stdout.split(' ')[0] ?? '')).toEqual([]);
+});
 
 /** A program that runs until it is told to end. It counts how often it is told. */
 const PATIENT = `

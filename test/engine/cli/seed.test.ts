@@ -4,12 +4,12 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { exportBackup } from '../../../src/operations/backup/export-backup';
-import { dataSet } from '../../oracle/data-set';
-import { dataPorts } from '../../oracle/round-trip';
-import { type Contents, readData, writeData } from '../../oracle/servers';
-import { savedVolumes } from '../backup/remains';
-import { work } from '../create/fixture';
-import { cli, start, succeed } from './command-line';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { cli, start, succeed } from '../../fixtures/command-line';
+import { work } from '../../fixtures/fixture';
+import { dataSet } from '../../fixtures/generated-data/data-set';
+import { dataPorts } from '../../fixtures/generated-data/round-trip';
+import { type Contents, readData, writeData } from '../../fixtures/generated-data/servers';
 import { ProjectFolder } from './project-folder';
 
 const project = new ProjectFolder();

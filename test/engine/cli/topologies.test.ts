@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { killContainer } from '../../../src/docker/containers';
 import { topologyFile } from '../../../src/domain/topology-file';
-import { Fixture } from '../create/fixture';
-import { cli } from './command-line';
+import { cli } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'cli-'));

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PYTHON } from '../../fixtures/client-programs';
 import { installPackages } from '../../lab/debian';
 import { withLock } from '../../lab/lock';
 import { cacheDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { timedSay } from '../../lab/say';
-import { PYTHON } from '../connection-code/client-programs';
 
 /** Not among the project's dependencies, because only the long tests need them. */
 const dependencies = {

@@ -3,7 +3,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import type { TopologyOptions } from '../../../src/cli/library-types';
 import { uniqueName } from '../../lab/run-record';
-import { CORE } from '../core';
 
 async function setUp(options: TopologyOptions = {}) {
   const redis = await startTopology({
@@ -65,7 +64,9 @@ test('the slots of an example are those that a cluster computes, and a cluster i
   await expect(cluster.redis.checkCluster()).rejects.toThrow('is a cluster already');
 });
 
-test('reads from a replica count; replication, sentinels and our own commands do not', CORE, async () => {
+test('reads from a replica count; replication, sentinels and our own commands do not', {
+  tags: ['core'],
+}, async () => {
   const { redis, client, connect } = await setUp({ shape: 'sentinel', replicas: 1 });
   await client.select(2);
   const recording = await redis.checkCluster();

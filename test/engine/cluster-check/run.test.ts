@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import { Scratch } from '../../fixtures/client-programs';
+import { cli } from '../../fixtures/command-line';
 import { freePort } from '../../lab/free-port';
-import { cli } from '../cli/command-line';
-import { Scratch } from '../connection-code/client-programs';
 
 const scratch = new Scratch();
 afterAll(() => scratch.dispose());

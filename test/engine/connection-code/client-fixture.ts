@@ -1,6 +1,6 @@
 import { afterAll, beforeAll } from 'vitest';
-import { Fixture } from '../create/fixture';
-import { ensureStockClients, Scratch } from './client-programs';
+import { ensureStockClients, Scratch } from '../../fixtures/client-programs';
+import { Fixture } from '../../fixtures/fixture';
 
 /** What one test file needs to test stock clients: servers, the clients, and a folder for the code that they run. */
 export interface ClientFixture {

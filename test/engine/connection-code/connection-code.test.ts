@@ -3,25 +3,23 @@ import { expect } from 'vitest';
 import { connectionInfo, PASSWORD_VARIABLE } from '../../../src/domain/connection-code/connection-info';
 import type { Shape } from '../../../src/domain/spec';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { forRelease, onRows } from '../core';
-import { work } from '../create/fixture';
+import { work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { clientFixture } from './client-fixture';
 import { AWKWARD, runCopiedCode } from './copied-code';
 
 const clients = clientFixture();
 const { fixture } = clients;
 
-onRows<[Shape, string, 'password' | 'users']>(
+testRows<[Shape, string, 'password' | 'users']>([
+  ['replication', 'redis:7.0', 'password'],
+  ['sentinel', 'redis:8.0', 'password'],
+  ['cluster', 'valkey/valkey:9.1', 'password'],
+  forRelease(['replication', 'valkey/valkey:9.1', 'users']),
+  ['sentinel', 'valkey/valkey:8.1', 'users'],
+  forRelease(['cluster', 'redis:7.0', 'users']),
+])(
   'code for a client on this machine: works: %s, %s, %s',
-  [
-    ['replication', 'redis:7.0', 'password'],
-    ['sentinel', 'redis:8.0', 'password'],
-    ['cluster', 'valkey/valkey:9.1', 'password'],
-    forRelease(['replication', 'valkey/valkey:9.1', 'users']),
-    ['sentinel', 'valkey/valkey:8.1', 'users'],
-    forRelease(['cluster', 'redis:7.0', 'users']),
-  ],
-  120_000,
   async (shape, image, auth) => {
     const spec = await fixture.spec(shape, image, { auth });
     const topology = await fixture.create(spec, auth === 'password' ? { password: AWKWARD } : {});
@@ -34,4 +32,5 @@ onRows<[Shape, string, 'password' | 'users']>(
     for (const code of copied) expect(code).not.toContain(login.password);
     await removeTopology(fixture.monitor, topology.id, work());
   },
+  120_000,
 );

@@ -5,9 +5,9 @@ import { nodeRedisCode } from '../../../src/domain/connection-code/node-redis';
 import { redisCliCode } from '../../../src/domain/connection-code/redis-cli';
 import { redisPyCode } from '../../../src/domain/connection-code/redis-py';
 import { announceFor } from '../../../src/operations/announce-endpoints';
-import { work } from '../create/fixture';
+import { PYTHON, runProgram } from '../../fixtures/client-programs';
+import { work } from '../../fixtures/fixture';
 import type { ClientFixture } from './client-fixture';
-import { PYTHON, runProgram } from './client-programs';
 
 /** A password that neither a shell nor a string literal of a program may ever interpret. */
 export const AWKWARD = 'only in the "environment" \\ $HOME';

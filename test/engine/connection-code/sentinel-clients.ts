@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PYTHON, type Scratch } from '../../fixtures/client-programs';
 import { programOf } from '../../lab/engines/program';
 import { cacheDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { Unavailable } from '../../lab/unavailable';
-import { PYTHON, type Scratch } from './client-programs';
 
 const JEDIS = '5.2.0';
 

@@ -6,7 +6,7 @@ import { killContainer } from '../../../src/docker/containers';
 import { connectionInfo, environmentOf } from '../../../src/domain/connection-code/connection-info';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { node, pollTopology, quickFailover, work } from '../create/fixture';
+import { node, pollTopology, quickFailover, work } from '../../fixtures/fixture';
 import { clientFixture } from './client-fixture';
 import { AWKWARD } from './copied-code';
 import { onlyPublishedPorts } from './only-published-ports';

@@ -6,11 +6,11 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { forRelease, onServers, testRows } from '../core';
-import { work } from '../create/fixture';
-import { firstSlots, master, moveOf } from '../migration/testbed';
+import { PYTHON, runProgram } from '../../fixtures/client-programs';
+import { work } from '../../fixtures/fixture';
+import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';
+import { forRelease, onServers, testRows } from '../../fixtures/variants';
 import { clientFixture } from './client-fixture';
-import { PYTHON, runProgram } from './client-programs';
 import { keyOfEverySlot, PROGRAMS } from './every-slot';
 
 const { fixture, scratch } = clientFixture();

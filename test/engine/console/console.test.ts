@@ -4,8 +4,8 @@ import { applicationOn } from '../../../src/app/application';
 import { findCommand } from '../../../src/domain/console/command-list';
 import { text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { Fixture, work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { Fixture, work } from '../../fixtures/fixture';
 import { PATIENCE, Typist } from './typist';
 
 const PASSWORD = 'first-s3cret';

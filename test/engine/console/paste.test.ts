@@ -7,10 +7,10 @@ import { text } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { removeByLabel } from '../../../src/operations/remove-topology';
+import { Fixture, pollTopology, work } from '../../fixtures/fixture';
 import { HANDOUT } from '../../lab/handout';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';
-import { Fixture, pollTopology, work } from '../create/fixture';
 import { Typist } from './typist';
 
 let fixture: Fixture;

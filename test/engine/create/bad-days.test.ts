@@ -9,8 +9,7 @@ import { containerOf } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { CORE, SLOW_CORE } from '../core';
-import { Fixture, node, work } from './fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const unhandled: unknown[] = [];
@@ -50,7 +49,7 @@ describe('cancelled at any step, nothing is left', () => {
     expect(fixture.monitor.store.topologies.map((t) => t.name)).not.toContain(spec.name);
   });
 
-  test('at random moments in time', SLOW_CORE, async () => {
+  test('at random moments in time', { tags: ['prefer-docker'] }, async () => {
     for (const ms of [30, 180, 420, 700, 1100, 1500]) {
       const spec = await fixture.spec('cluster', 'redis:8.0');
       const controller = new AbortController();
@@ -97,7 +96,9 @@ describe('what cannot be made says why, and leaves nothing', () => {
     await removeTopology(fixture.monitor, first.id, work());
   });
 
-  test('a server that refuses its configuration is named, with its own words', CORE, async () => {
+  test('a server that refuses its configuration is named, with its own words', {
+    tags: ['core'],
+  }, async () => {
     const spec = await fixture.spec('replication', 'redis:8.0', { extraConfig: ['no-such-directive 1'] });
     const failure = await failureOf(createTopology(fixture.monitor, spec, {}, work()));
     expect(failure.message).toContain(spec.name);

@@ -6,17 +6,16 @@ import { diagnoseTopology } from '../../../src/app/diagnose';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { ByHand } from '../../fixtures/by-hand';
+import { backupsOf } from '../../fixtures/checked-data';
+import { cli, succeed } from '../../fixtures/command-line';
+import { pollTopology } from '../../fixtures/fixture';
 import { ensureImages } from '../../lab/images';
 import { nextPorts } from '../../lab/port-blocks';
 import { run } from '../../lab/run';
 import { uniqueName } from '../../lab/run-record';
-import { ApplyFixture, only } from '../apply/apply-fixture';
-import { cli, succeed } from '../cli/command-line';
-import { CORE, DOCKER } from '../core';
-import { ByHand } from '../discovery/by-hand';
-import { backupsOf } from '../restart/checked-data';
 import { derivedImage, removeImage } from './derived-image';
-import { pollTopology } from './fixture';
 
 const SETTING = 'cluster-bus-port-protected-mode';
 const [OLD, NEW] = ['redis:8.8', 'redis:8.12'];
@@ -33,7 +32,7 @@ describe('a cluster without TLS', () => {
       await deleteBackup(await fixture.engine(), id);
   });
 
-  test('starts on Redis 8.12', CORE, async () => {
+  test('starts on Redis 8.12', { tags: ['core'] }, async () => {
     await fixture.begin('cluster', NEW, SMALL);
     expect(await fixture.setting(SETTING)).toEqual(['no', 'no']);
   });
@@ -71,7 +70,7 @@ describe('a cluster without TLS', () => {
     }
   });
 
-  test('is rebuilt after a prune, when its tag has moved to 8.12', DOCKER, async () => {
+  test('is rebuilt after a prune, when its tag has moved to 8.12', { tags: ['docker'] }, async () => {
     await ensureImages([OLD], () => {});
     const tag = `${uniqueName('t-moving')}:8`;
     await docker('tag', OLD, tag);
@@ -96,7 +95,7 @@ describe('a cluster without TLS', () => {
 
 test.each(['host', 'containers'])(
   'the bus is not published on any address, for clients on %s',
-  DOCKER,
+  { tags: ['docker'] },
   async (clients) => {
     const [name, { firstPort }] = [uniqueName('t-bus'), nextPorts()];
     onTestFinished(async () => void (await cli('down', name)));
@@ -115,7 +114,9 @@ test.each(['host', 'containers'])(
   },
 );
 
-test('nodes of somebody else that exit get a finding whose advice makes them start', DOCKER, async () => {
+test('nodes of somebody else that exit get a finding whose advice makes them start', {
+  tags: ['docker'],
+}, async () => {
   const hand = new ByHand();
   const app = applicationOn(hand.monitor, 'a test', '0.0.0');
   onTestFinished(() => app.close().finally(() => hand.dispose()));
@@ -135,33 +136,31 @@ test('nodes of somebody else that exit get a finding whose advice makes them sta
   await hand.until('it replies', async () => (await hand.cli('advised', 'PING')) === 'PONG');
 });
 
-test(
-  'a version that is newer than any tested one and does not start gets a command that works',
-  DOCKER,
-  async () => {
-    await ensureImages([OLD], () => {});
-    const exits = 'ENTRYPOINT ["sh", "-c", "echo some new rule >&2; exit 1"]';
-    const [name, image] = [uniqueName('t-newer'), await derivedImage(['ENV REDIS_VERSION=99.0.0', exits])];
-    onTestFinished(() => cli('down', name).then(() => removeImage(image)));
-    const { code, stderr } = await cli(
-      'up',
-      name,
-      '--replicas',
-      '0',
-      '--port',
-      `${nextPorts().firstPort}`,
-      '--image',
-      image,
-    );
-    expect(code).toBe(1);
-    expect(stderr).toContain('some new rule');
-    expect(stderr).toContain('Redis 99.0.0 is newer than any version that Topology Lab was tested with');
-    const [, command = ''] = /To use it: redis-topology-lab (.*)/.exec(stderr) ?? [];
-    expect(command).toContain(`--image ${OLD}`);
-    await succeed(...command.split(' '));
+test('a version that is newer than any tested one and does not start gets a command that works', {
+  tags: ['docker'],
+}, async () => {
+  await ensureImages([OLD], () => {});
+  const exits = 'ENTRYPOINT ["sh", "-c", "echo some new rule >&2; exit 1"]';
+  const [name, image] = [uniqueName('t-newer'), await derivedImage(['ENV REDIS_VERSION=99.0.0', exits])];
+  onTestFinished(() => cli('down', name).then(() => removeImage(image)));
+  const { code, stderr } = await cli(
+    'up',
+    name,
+    '--replicas',
+    '0',
+    '--port',
+    `${nextPorts().firstPort}`,
+    '--image',
+    image,
+  );
+  expect(code).toBe(1);
+  expect(stderr).toContain('some new rule');
+  expect(stderr).toContain('Redis 99.0.0 is newer than any version that Topology Lab was tested with');
+  const [, command = ''] = /To use it: redis-topology-lab (.*)/.exec(stderr) ?? [];
+  expect(command).toContain(`--image ${OLD}`);
+  await succeed(...command.split(' '));
 
-    const changed = await cli('apply', name, '--image', image);
-    expect(changed.code).toBe(1);
-    expect(changed.stderr).toContain('Redis 99.0.0 is newer');
-  },
-);
+  const changed = await cli('apply', name, '--image', image);
+  expect(changed.code).toBe(1);
+  expect(changed.stderr).toContain('Redis 99.0.0 is newer');
+});

@@ -7,9 +7,9 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { onServers } from '../../fixtures/variants';
 import { run, tryRun } from '../../lab/run';
-import { onServers } from '../core';
-import { Fixture, node, work } from './fixture';
 
 let settings = { memoryMb: 96, pidsLimit: 50, publishOn: '127.0.0.1' };
 const fixture = new Fixture(silentLog, { containers: () => settings });

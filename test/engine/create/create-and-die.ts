@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Spec } from '../../../src/domain/spec';
-import { expireWork } from '../expire-work';
+import { expireWork } from '../../fixtures/expire-work';
 
 /** Runs a creation in a process of its own and kills it when a step is reached. */
 export async function createAndDie(spec: Spec, atStep: string): Promise<void> {

@@ -6,8 +6,8 @@ import { containerOf, observedRole, ownSlots, topologyStructure } from '../../..
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { onEveryServer } from '../core';
-import { Fixture, node, work } from './fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -80,9 +80,7 @@ onEveryServer('redis:8.0', (image) => {
   });
 });
 
-test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {
-  tags: ['all'],
-}, async () => {
+test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {}, async () => {
   const bare = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { masters: 4, replicasPerMaster: 0 }),
   );
@@ -100,9 +98,7 @@ test('sizes other than the default: a cluster of 4 masters without replicas, one
   await removeTopology(fixture.monitor, wide.id, work());
 });
 
-test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {
-  tags: ['all'],
-}, async () => {
+test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {}, async () => {
   const spec = { masters: 9, extraConfig: ['cluster-replica-no-failover yes'] };
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', spec));
   expect(topologyHealth(t).level).toBe('ok');
@@ -115,7 +111,7 @@ test('a larger cluster, whose masters start as masters, and whose replicas the u
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a cluster is formed although its configuration disables WAIT', { tags: ['all'] }, async () => {
+test('a cluster is formed although its configuration disables WAIT', async () => {
   const t = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { extraConfig: ['rename-command WAIT ""'] }),
   );

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { topologyHealth } from '../../../src/domain/topology-health';
+import { Fixture } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
 import { run } from '../../lab/run';
-import { Fixture } from './fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

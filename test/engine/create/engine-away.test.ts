@@ -7,9 +7,9 @@ import { Failure } from '../../../src/domain/failure';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { savedVolumes } from '../backup/remains';
-import { EngineRelay } from './engine-relay';
-import { Fixture, work } from './fixture';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { EngineRelay } from '../../fixtures/engine-relay';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const relay = new EngineRelay();

@@ -5,8 +5,8 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { onServers } from '../core';
-import { Fixture, node, quickFailover, work } from './fixture';
+import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';
+import { onServers } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

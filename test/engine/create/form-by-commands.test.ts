@@ -14,8 +14,8 @@ import type { NodeHandle } from '../../../src/operations/node-handle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { NodeConnection } from '../../../src/redis/connection';
-import { onEveryServer } from '../core';
-import { Fixture, work } from './fixture';
+import { Fixture, work } from '../../fixtures/fixture';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const connections: NodeConnection[] = [];

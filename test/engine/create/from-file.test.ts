@@ -13,14 +13,13 @@ import { Timelines } from '../../../src/monitor/timelines';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { performTask } from '../../../src/ui/commands/topology-files';
-import { answers, asked, Uri } from '../../unit/fake-vscode';
-import { CORE } from '../core';
+import { Fixture, work } from '../../fixtures/fixture';
+import { answers, asked, Uri } from '../../fixtures/offline/fake-vscode';
 import { createAndDie } from './create-and-die';
-import { Fixture, work } from './fixture';
 
 // Files share their modules, but not what the editor has shown.
 vi.hoisted(() => vi.resetModules());
-vi.mock('vscode', () => import('../../unit/fake-vscode'));
+vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'from-file-'));
@@ -54,33 +53,31 @@ const context: CommandContext = {
   },
 } as unknown as CommandContext;
 
-test(
-  'a file’s task removes what the file made, and asks about another topology of its name',
-  CORE,
-  async () => {
-    const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 1 });
-    const file = `${spec.name}.redis-topology.json`;
-    writeFileSync(join(folder, file), topologyFile(spec));
-    const perform = (action: 'up' | 'down') =>
-      performTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
+test('a file’s task removes what the file made, and asks about another topology of its name', {
+  tags: ['core'],
+}, async () => {
+  const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 1 });
+  const file = `${spec.name}.redis-topology.json`;
+  writeFileSync(join(folder, file), topologyFile(spec));
+  const perform = (action: 'up' | 'down') =>
+    performTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
 
-    const byHand = await fixture.create(spec);
-    await expect(perform('down')).rejects.toBeInstanceOf(Cancelled);
-    expect(asked).toHaveLength(1);
-    await fixture.monitor.relist();
-    expect(fixture.get(byHand.id).nodes).toHaveLength(2);
-    await removeTopology(fixture.monitor, byHand.id, work());
+  const byHand = await fixture.create(spec);
+  await expect(perform('down')).rejects.toBeInstanceOf(Cancelled);
+  expect(asked).toHaveLength(1);
+  await fixture.monitor.relist();
+  expect(fixture.get(byHand.id).nodes).toHaveLength(2);
+  await removeTopology(fixture.monitor, byHand.id, work());
 
-    answers.push('Create');
-    await perform('up');
-    const made = ofName(fixture.monitor, spec.name);
-    if (!made) throw new Error('it was not made');
-    fixture.adopt(made.id);
-    await perform('down');
-    expect(asked).toHaveLength(2);
-    expect(await fixture.leftovers(made.id)).toEqual([]);
-  },
-);
+  answers.push('Create');
+  await perform('up');
+  const made = ofName(fixture.monitor, spec.name);
+  if (!made) throw new Error('it was not made');
+  fixture.adopt(made.id);
+  await perform('down');
+  expect(asked).toHaveLength(2);
+  expect(await fixture.leftovers(made.id)).toEqual([]);
+});
 
 test('a file’s task finishes a creation that was interrupted', async () => {
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 1 });

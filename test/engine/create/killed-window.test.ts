@@ -9,8 +9,8 @@ import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishTopology } from '../../../src/operations/create/bring-up';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { Fixture, work } from '../../fixtures/fixture';
 import { createAndDie } from './create-and-die';
-import { Fixture, work } from './fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

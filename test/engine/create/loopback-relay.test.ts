@@ -11,10 +11,10 @@ import { NEVER } from '../../../src/domain/operation-context';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
 import { portsSearchMisses } from '../../../src/monitor/search-evidence';
+import { succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 import { run } from '../../lab/run';
-import { succeed } from '../cli/command-line';
 import { imageWithPerl, removeImage } from './derived-image';
-import { Fixture } from './fixture';
 
 const fixture = new Fixture();
 let image = '';

@@ -7,9 +7,9 @@ import { exec } from '../../../src/docker/exec';
 import { connectionInfo, environmentOf } from '../../../src/domain/connection-code/connection-info';
 import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { forRelease, testRows } from '../core';
-import { AppFixture } from './app-fixture';
-import { pollTopology, work } from './fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { pollTopology, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new AppFixture();
 

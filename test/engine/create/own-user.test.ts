@@ -5,9 +5,9 @@ import { exec } from '../../../src/docker/exec';
 import { containerOf } from '../../../src/domain/topology';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { forRelease, testRows } from '../core';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { derivedImage, removeImage } from './derived-image';
-import { Fixture, node, work } from './fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -1,10 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import type { SentinelSpec } from '../../../src/domain/spec';
-import { runProgram } from '../connection-code/client-programs';
+import { runProgram } from '../../fixtures/client-programs';
+import { Fixture } from '../../fixtures/fixture';
 import { onlyPublishedPorts } from '../connection-code/only-published-ports';
-import { DOCKER } from '../core';
-import { Fixture } from './fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -41,13 +40,11 @@ test('where only published ports can be reached, no address needs mapping', asyn
   expect(await temporarySentinel('ports')).toEqual({ mapped: 0, needsAddressMap: false });
 });
 
-test(
-  'on Docker too, no address needs mapping where only published ports can be reached',
-  DOCKER,
-  async () => {
-    expect(await temporarySentinel('ports')).toEqual({ mapped: 0, needsAddressMap: false });
-  },
-);
+test('on Docker too, no address needs mapping where only published ports can be reached', {
+  tags: ['docker'],
+}, async () => {
+  expect(await temporarySentinel('ports')).toEqual({ mapped: 0, needsAddressMap: false });
+});
 
 test('a choice of clients in containers is kept, and the address map is then needed', async () => {
   expect(await temporarySentinel('ports', { clients: 'containers' })).toEqual({

@@ -3,8 +3,8 @@ import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { docker } from '../findings/docker';
-import { Fixture, node, work } from './fixture';
+import { docker } from '../../fixtures/docker-command';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

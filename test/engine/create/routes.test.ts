@@ -1,5 +1,4 @@
-// @module-tag slow
-// @module-tag core
+// @module-tag prefer-docker
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
@@ -13,7 +12,7 @@ import { NodeConnection } from '../../../src/redis/connection';
 import { ROUTE_NAMES, type RouteName, type Target } from '../../../src/redis/dial';
 import { queryNode } from '../../../src/redis/query-node';
 import { ServerError } from '../../../src/redis/reply';
-import { Fixture, node, work } from './fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 let engine: Engine;

@@ -7,9 +7,8 @@ import { isHostPortFree } from '../../../src/docker/ports';
 import { listBackups } from '../../../src/docker/volumes';
 import { sentinelViews } from '../../../src/domain/node-health';
 import { restartNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { DOCKER_CORE } from '../core';
-import { AppFixture } from './app-fixture';
-import { node, pollTopology, work } from './fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { node, pollTopology, work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 let id: string;
@@ -36,7 +35,11 @@ async function expectIntact(topology = id): Promise<void> {
   for (const { port, container } of fixture.get(topology).nodes) expect(container?.publishedPort).toBe(port);
 }
 
-test('sentinels hand out the published port under the chosen master name', DOCKER_CORE, () => expectIntact());
+test(
+  'sentinels hand out the published port under the chosen master name',
+  { tags: ['core', 'prefer-docker'] },
+  () => expectIntact(),
+);
 
 test('starting all nodes after a reboot starts their network first', async () => {
   const engine = await fixture.engine();

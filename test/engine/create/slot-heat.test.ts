@@ -3,7 +3,7 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import { countsPerSlot, isSlotHeat } from '../../../src/domain/slots/slot-stats';
 import { observedRole, ownSlots } from '../../../src/domain/topology';
 import { slotHeat } from '../../../src/operations/migration/estimate';
-import { Fixture, node } from './fixture';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

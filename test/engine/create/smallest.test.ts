@@ -2,8 +2,8 @@ import { Cluster, Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { AppFixture } from './app-fixture';
-import { work } from './fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 

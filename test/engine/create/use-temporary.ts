@@ -2,7 +2,7 @@
 import { createTemporary } from '../../../src/app/temporary-topology';
 import { createApplication } from '../../../src/cli/application';
 import { silentLog } from '../../../src/domain/log';
-import { work } from './fixture';
+import { work } from '../../fixtures/fixture';
 
 async function main(): Promise<void> {
   const app = createApplication({}, silentLog);

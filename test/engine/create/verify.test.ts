@@ -3,8 +3,8 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { docker } from '../findings/docker';
-import { Fixture, node, work } from './fixture';
+import { docker } from '../../fixtures/docker-command';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 /** Verify where not everybody is there; test/engine/findings/cluster.test.ts has the same of a cluster. */
 const fixture = new Fixture();

@@ -15,10 +15,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import type { Text } from '../../../src/domain/text';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
-import { node, work } from '../create/fixture';
-import { firstSlots, leave, master, moveOf } from '../migration/testbed';
-import { agreed } from '../repair/repairer';
-import { headOf, replicasOf } from './shards';
+import { node, work } from '../../fixtures/fixture';
+import { agreed } from '../../fixtures/repairer';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { firstSlots, leave, master, moveOf } from '../../fixtures/slot-moves';
 
 type Act = (app: Application, t: TopologySnapshot, operation: OperationContext) => Promise<unknown>;
 

@@ -13,12 +13,12 @@ import { replicasAhead } from '../../../src/operations/failover/newest-snapshot'
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { readLeftNode } from '../../../src/operations/rebuild/left-nodes';
 import { discardSyncSnapshots } from '../../../src/operations/sync-snapshot';
+import { work } from '../../fixtures/fixture';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { compress } from '../backup/compress';
-import { work } from '../create/fixture';
-import { headOf, replicasOf } from './shards';
-import { createTestbed } from './testbed';
 
-const { fixture, create, replicated } = createTestbed();
+const { fixture, create, replicated } = topologiesPerTest();
 
 const IMAGE = 'valkey/valkey:9.1';
 

@@ -13,14 +13,14 @@ import { promote } from '../../../src/operations/failover/promote';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
 import { recreateNode } from '../../../src/operations/repair/recreate-node';
+import { work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { onServers } from '../../fixtures/variants';
 import { run } from '../../lab/run';
-import { CORE, onServers } from '../core';
-import { work } from '../create/fixture';
-import { Repairer } from '../repair/repairer';
-import { headOf, replicasOf } from './shards';
-import { createTestbed, faultAt } from './testbed';
 
-const { fixture, create, keepsAll, put, replicated } = createTestbed();
+const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
 
 const recreation = (node: NodeSnapshot): RecreateStep => ({
   kind: 'recreate',
@@ -174,7 +174,9 @@ onServers('redis:8.0', (image) => {
     expect(now.nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
   });
 
-  test('a master that comes back in the middle of a promotion is no second master', CORE, async () => {
+  test('a master that comes back in the middle of a promotion is no second master', {
+    tags: ['core'],
+  }, async () => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
     await replicated(t);

@@ -9,15 +9,15 @@ import { text } from '../../../src/domain/text';
 import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { fill } from '../../bench/reshard/slot-data';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, UNHARMED } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { requireContainerAddresses } from '../../lab/container-addresses';
-import { work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
 import { around } from '../migration/faults';
-import { firstSlots, harm, master, UNHARMED } from '../migration/testbed';
-import { createTestbed } from './testbed';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 const KEYS = 2;
 

@@ -5,7 +5,7 @@ import { NodeConnection } from '../../../src/redis/connection';
 
 /**
  * Moments at which an operation reports a step, by the step's key in the translation bundles. If one is reworded,
- * test/unit/lab/moments.test.ts says so, and only this table changes.
+ * test/unit/runner/moments.test.ts says so, and only this table changes.
  */
 export const STEPS = {
   'as the restart begins': 'Restarting {0}, which may save its data first',

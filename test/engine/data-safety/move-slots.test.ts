@@ -13,14 +13,14 @@ import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { CORE, onEveryServer } from '../core';
-import { work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { work } from '../../fixtures/fixture';
+import { firstSlots, master, moveOf, seen } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { onEveryServer } from '../../fixtures/variants';
 import { around } from '../migration/faults';
-import { firstSlots, master, moveOf, seen } from '../migration/testbed';
-import { createTestbed } from './testbed';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 /** So that no replica takes over from a master that stands still. */
 const PATIENT = { nodeTimeoutMs: 60_000 };
@@ -164,7 +164,7 @@ onEveryServer('redis:8.0', (image) => {
   }, 120_000);
 
   test('a key that the target refuses leaves its slot closed, or where it was when the slot is given back', {
-    ...CORE,
+    tags: ['core'],
     timeout: 120_000,
   }, async () => {
     const t = await create('cluster', image);

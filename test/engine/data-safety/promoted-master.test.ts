@@ -1,8 +1,8 @@
 // @module-tag docker
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const IMAGE = 'redis:8.0';
 const SUBNET = '10.213.80';

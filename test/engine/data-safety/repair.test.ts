@@ -7,14 +7,13 @@ import { containerOf } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { CORE } from '../core';
-import { node, work } from '../create/fixture';
-import { master as masterOfShard } from '../migration/testbed';
-import { agreed, Repairer } from '../repair/repairer';
-import { headOf, replicasOf } from './shards';
-import { createTestbed } from './testbed';
+import { node, work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { master as masterOfShard } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
-const { fixture, create, keepsAll, put } = createTestbed();
+const { fixture, create, keepsAll, put } = topologiesPerTest();
 const repairer = new Repairer(fixture.monitor);
 afterAll(() => repairer.dispose());
 
@@ -35,20 +34,18 @@ async function emptyMaster(breakLink: readonly string[]) {
 
 const ELSEWHERE = ['REPLICAOF', '127.0.0.1', '1'];
 
-test(
-  'a replica is not pointed to a master that has lost all data, and the advice saves it',
-  CORE,
-  async () => {
-    const { t, master, replica } = await emptyMaster(ELSEWHERE);
-    const repair: Repair = { kind: 'repoint', replicas: [replica.id], master: master.id };
-    await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');
+test('a replica is not pointed to a master that has lost all data, and the advice saves it', {
+  tags: ['core'],
+}, async () => {
+  const { t, master, replica } = await emptyMaster(ELSEWHERE);
+  const repair: Repair = { kind: 'repoint', replicas: [replica.id], master: master.id };
+  await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');
 
-    await stopNodes(fixture.monitor, [master.id], work());
-    await promote(fixture.monitor, t.id, replica.id, 'promote', work());
-    await startNodes(fixture.monitor, [master.id], work());
-    await keepsAll(t);
-  },
-);
+  await stopNodes(fixture.monitor, [master.id], work());
+  await promote(fixture.monitor, t.id, replica.id, 'promote', work());
+  await startNodes(fixture.monitor, [master.id], work());
+  await keepsAll(t);
+});
 
 test('a replica does not get the password of a master that has lost all data', async () => {
   const { t, replica } = await emptyMaster(['CONFIG', 'SET', 'masterauth', 'wrong']);

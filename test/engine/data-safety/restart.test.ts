@@ -12,12 +12,12 @@ import {
   stopNodes,
   unpauseNodes,
 } from '../../../src/operations/lifecycle';
-import { CORE, onServers } from '../core';
-import { work } from '../create/fixture';
-import { headOf, replicasOf } from './shards';
-import { createTestbed, faultAt } from './testbed';
+import { work } from '../../fixtures/fixture';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { onServers } from '../../fixtures/variants';
 
-const { fixture, create, keepsAll, put, replicated } = createTestbed();
+const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
 
 onServers('redis:8.0', (image) => {
   test('a master that is restarted saves first, however long its paused replica makes it wait', async () => {
@@ -30,7 +30,9 @@ onServers('redis:8.0', (image) => {
     await keepsAll(t);
   }, 120_000);
 
-  test('a master that keeps nothing on disk hands over before it is restarted', CORE, async () => {
+  test('a master that keeps nothing on disk hands over before it is restarted', {
+    tags: ['core'],
+  }, async () => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
     await replicated(t);

@@ -1,5 +1,3 @@
-// @module-tag all
-
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,18 +12,18 @@ import type { Spec } from '../../../src/domain/spec';
 import { containerOf } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { fill } from '../../bench/reshard/slot-data';
-import { deleteBackupsOf, putBack } from '../../search/backups';
+import { deleteBackupsOf, putBack } from '../../fixtures/backups';
+import { EngineRelay } from '../../fixtures/engine-relay';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { fill } from '../../fixtures/slot-data';
+import { harm, master, UNHARMED } from '../../fixtures/slot-moves';
+import type { Server } from '../../fixtures/variants';
 import { recover } from '../../search/recover';
 import { Writers } from '../../search/writers';
-import type { Server } from '../core';
-import { EngineRelay } from '../create/engine-relay';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
-import { harm, master, UNHARMED } from '../migration/testbed';
-import { Repairer } from '../repair/repairer';
 import { ACTS } from './acts';
 import { type Moment, withFaultAt } from './moments';
-import { headOf, replicasOf } from './shards';
 
 /** Fills cells of the tables in README.md: who stops or stands still, at which step of which operation. */
 const STILL_MS = 15_000;

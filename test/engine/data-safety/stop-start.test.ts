@@ -6,14 +6,14 @@ import { observedRole } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { lossByRestarting, lossByStopping } from '../../../src/operations/failover/keep-newest-copy';
 import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { onServers } from '../core';
-import { work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
-import { firstSlots, master as nthMaster } from '../migration/testbed';
-import { headOf, replicasOf } from './shards';
-import { createTestbed } from './testbed';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { work } from '../../fixtures/fixture';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { firstSlots, master as nthMaster } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { onServers } from '../../fixtures/variants';
 
-const { fixture, create, keepsAll, put, replicated } = createTestbed();
+const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
 
 onServers('redis:8.0', (image) => {
   test.each(['rdb', 'none'] as const)(

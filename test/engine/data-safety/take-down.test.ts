@@ -20,15 +20,15 @@ import {
 import { ownConnection } from '../../../src/operations/node-handle';
 import type { Remark } from '../../../src/operations/remark';
 import { DataNotLoaded } from '../../../src/operations/take-down/confirm-data';
-import { CORE, onEveryServer, onServers } from '../core';
-import { node, quickFailover, work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
-import { firstSlots, master as nthMaster, plant } from '../migration/testbed';
-import { Repairer } from '../repair/repairer';
-import { headOf, replicasOf } from './shards';
-import { createTestbed, faultAt } from './testbed';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { node, quickFailover, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { firstSlots, master as nthMaster, plant } from '../../fixtures/slot-moves';
+import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { onEveryServer, onServers } from '../../fixtures/variants';
 
-const { fixture, create, put, replicated } = createTestbed();
+const { fixture, create, put, replicated } = topologiesPerTest();
 const { monitor } = fixture;
 const repairer = new Repairer(monitor);
 afterAll(() => repairer.dispose());
@@ -67,7 +67,9 @@ const slowStart = (name: string, seconds: number) =>
   faultAt(new RegExp(`^Starting ${name}$`), () => execFileSync('sleep', [String(seconds)]));
 
 onServers('redis:8.0', (image) => {
-  test('a slow restart of a master whose only replica is behind loses no key', CORE, async () => {
+  test('a slow restart of a master whose only replica is behind loses no key', {
+    tags: ['core'],
+  }, async () => {
     const t = await create('sentinel', image, { replicas: 1, ...quickFailover(1000) });
     const mend = await cutLink(t, replica(t));
     await put(headOf(t), 100);

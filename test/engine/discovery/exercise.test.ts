@@ -3,7 +3,7 @@ import { readdir, readFile, readlink } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { ByHand, ports } from './by-hand';
+import { ByHand, ports } from '../../fixtures/by-hand';
 
 const IMAGE = 'redis:7.0';
 const hand = new ByHand();

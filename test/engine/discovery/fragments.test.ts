@@ -1,7 +1,7 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { cli, succeed } from '../cli/command-line';
-import { ByHand } from './by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { cli, succeed } from '../../fixtures/command-line';
 
 const IMAGE = 'redis:8.0';
 

@@ -1,4 +1,3 @@
-// @module-tag slow
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -7,10 +6,9 @@ import { Failure } from '../../../src/domain/failure';
 import { nodeHealth } from '../../../src/domain/node-health';
 import { render } from '../../../src/domain/text';
 import { removeTopology } from '../../../src/operations/remove-topology';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 import { busyboxImage } from '../../lab/images';
-import { CORE } from '../core';
-import { work } from '../create/fixture';
-import { ByHand, ports } from './by-hand';
 
 const IMAGE = 'redis:8.0';
 const hand = new ByHand();
@@ -124,7 +122,9 @@ afterAll(() => hand.dispose(), 60_000);
 const alone = (name: string, state = 'master') =>
   expect(hand.inShort(hand.of(name))).toEqual([`${name} ${state}`]);
 
-test('a Compose project has its own name, and its service names lead somewhere', CORE, () => {
+test('a Compose project has its own name, and its service names lead somewhere', {
+  tags: ['prefer-docker'],
+}, () => {
   const topology = hand.of('web-copy-1');
   expect(topology.name).toBe(hand.name('shop'));
   expect(hand.inShort(topology)).toEqual(['web-cache-1 master', 'web-copy-1 replica', 'web-late-1 created']);
@@ -132,7 +132,7 @@ test('a Compose project has its own name, and its service names lead somewhere',
   expect(hand.node('web-cache-1').addresses).toContain('cache:6379');
 });
 
-test('what is no server is not shown, and is asked once', CORE, async () => {
+test('what is no server is not shown, and is asked once', { tags: ['prefer-docker'] }, async () => {
   const isThere = () => hand.topologies().some((t) => t.nodes.some((n) => n.name === hand.name('no-server')));
   expect(isThere()).toBe(false);
   for (let i = 0; i < 3; i++) await monitor.refresh();
@@ -144,7 +144,7 @@ test('what is no server is not shown, and is asked once', CORE, async () => {
   expect(await hand.docker('exec', hand.name('no-server'), 'cat', '/tmp/hits')).toMatch(/^hit/);
 });
 
-test('passwords are found in the file, the command and the environment', CORE, () => {
+test('passwords are found in the file, the command and the environment', { tags: ['prefer-docker'] }, () => {
   alone('in-file');
   expect(hand.node('in-file').port).toBe(6390);
   alone('in-env');
@@ -152,7 +152,7 @@ test('passwords are found in the file, the command and the environment', CORE, (
   expect(JSON.stringify(monitor.store.topologies)).not.toMatch(/secret|a \\\\?"b/);
 });
 
-test('a password that stands nowhere is asked for, once', CORE, async () => {
+test('a password that stands nowhere is asked for, once', { tags: ['prefer-docker'] }, async () => {
   alone('locked', 'auth');
   const id = hand.node('locked').id;
   await expect(enterPassword(monitor, [id], { password: 'wrong' }, work())).rejects.toMatchObject({
@@ -275,7 +275,7 @@ test('another server of the host is not taken for part of a container in the hos
   expect(hand.inShort(hand.of('host-d'))).toEqual(['host-d replica', `127.0.0.1:${fourth} absent`]);
 });
 
-test('a server in protected mode is reached all the same', CORE, () => {
+test('a server in protected mode is reached all the same', { tags: ['prefer-docker'] }, () => {
   alone('shy');
 });
 
@@ -286,7 +286,7 @@ test('an ignored container is not shown', async () => {
   expect(() => hand.of('shy')).toThrow();
 });
 
-test('a new one is seen by itself, and one that goes is gone', CORE, async () => {
+test('a new one is seen by itself, and one that goes is gone', { tags: ['prefer-docker'] }, async () => {
   monitor.attention('test', 'all');
   await hand.run('late', 'valkey/valkey:9.1');
   await hand.until('it is seen', async () => hand.inShort(hand.of('late'))[0] === 'late master', 5000);

@@ -4,6 +4,7 @@ import Dockerode from 'dockerode';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { diagnoseTopology } from '../../../src/app/diagnose';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
+import { ByHand } from '../../fixtures/by-hand';
 import {
   CONTAINER_PACKAGINGS,
   type ContainerPackaging,
@@ -12,8 +13,6 @@ import {
 } from '../../search/setups/packaging';
 import { reserveSite } from '../../search/setups/project';
 import type { Shape } from '../../search/setups/setup';
-import { RELEASE } from '../core';
-import { ByHand } from './by-hand';
 import { PackagedServers } from './packaged-servers';
 
 /** A failover makes Redis 8 write its modules into the file, which is a true finding about something else. */
@@ -75,7 +74,7 @@ for (const shape of ['sentinel', 'cluster'] as const)
   for (const packaging of CONTAINER_PACKAGINGS)
     test(
       `${shape}, ${packaging}: one topology, each server once and no alarm, also after a failover`,
-      shape === 'sentinel' && packaging === 'shared namespace' ? {} : RELEASE,
+      shape === 'sentinel' && packaging === 'shared namespace' ? {} : { tags: ['release'] },
       async () => {
         const hand = new ByHand();
         onTestFinished(() => hand.dispose());

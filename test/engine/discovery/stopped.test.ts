@@ -1,7 +1,7 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
 import { refreshAll } from '../../../src/monitor/lookup';
-import { ByHand } from './by-hand';
+import { ByHand } from '../../fixtures/by-hand';
 
 const hand = new ByHand();
 afterAll(() => hand.dispose());

@@ -10,8 +10,8 @@ import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { newAuthority } from '../../../src/operations/tls/authority';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { work } from '../create/fixture';
-import { ByHand } from './by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const IMAGE = 'redis:8.0';
 const hand = new ByHand();

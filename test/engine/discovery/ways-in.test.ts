@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { enterPassword } from '../../../src/app/enter-password';
-import { CORE } from '../core';
-import { work } from '../create/fixture';
-import { ByHand, ports } from './by-hand';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const IMAGE = 'redis:7.0';
 const hand = new ByHand();
@@ -24,7 +23,7 @@ beforeAll(() => monitor.refresh(), 60_000);
 afterAll(() => hand.dispose(), 60_000);
 
 test('a password belongs to the container for which it was typed, not to the next one of that name', {
-  ...CORE,
+  tags: ['core'],
   timeout: 60_000,
 }, async () => {
   const first = await startLocked('one');

@@ -27,7 +27,6 @@ import { startServer, stopServer } from '../../../src/docker/start-server';
 import { createVolume, listTopologyVolumes, removeVolume } from '../../../src/docker/volumes';
 import { Cancelled, Failure } from '../../../src/domain/failure';
 import { isBuiltIn } from '../../lab/built-in-engine';
-import { DOCKER } from '../core';
 import { IMAGE, type Lab, openLab } from './lab';
 
 let lab: Lab;
@@ -52,7 +51,7 @@ test('the engine says what it is', async () => {
   expect(os).toBe('linux');
 });
 
-test('a container from a copy of a node is no node', DOCKER, async () => {
+test('a container from a copy of a node is no node', { tags: ['docker'] }, async () => {
   const { docker } = lab.engine;
   const node = await lab.container('node');
   const image = lab.name('image');
@@ -107,7 +106,9 @@ test('a container goes through its states, and repeating a step is fine', async 
   expect(isNotFound(await inspectContainer(engine, id).catch((e: unknown) => e))).toBe(true);
 });
 
-test('a container that is removed is killed, not asked to stop and waited for', DOCKER, async () => {
+test('a container that is removed is killed, not asked to stop and waited for', {
+  tags: ['docker'],
+}, async () => {
   const { engine } = lab;
   const volume = { name: lab.name('signals'), target: '/data', labels: lab.labels };
   const script = 'trap "touch /data/asked; exit" TERM; touch /data/ready; while :; do sleep 0.1; done';
@@ -120,7 +121,7 @@ test('a container that is removed is killed, not asked to stop and waited for', 
   expect(await readFile(engine, reader, '/data/asked')).toBeUndefined();
 });
 
-test('a paused container can be stopped, and is given the time to exit', DOCKER, async () => {
+test('a paused container can be stopped, and is given the time to exit', { tags: ['docker'] }, async () => {
   const { engine } = lab;
   const script = 'trap "exit 3" TERM; echo >/tmp/ready; while :; do sleep 0.1; done';
   const id = await lab.container('paused', [script]);

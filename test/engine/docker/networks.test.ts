@@ -13,7 +13,6 @@ import {
 } from '../../../src/docker/networks';
 import { replaceContainer } from '../../../src/docker/replace-container';
 import { Cancelled } from '../../../src/domain/failure';
-import { DOCKER } from '../core';
 import { IMAGE, type Lab, openLab } from './lab';
 
 let lab: Lab;
@@ -62,7 +61,7 @@ test('a fixed address stays through a restart, and is known while the container 
   await expect(removeNetwork(engine, network.id)).resolves.toBeUndefined();
 });
 
-test('a container that replaces another has its fixed address', DOCKER, async () => {
+test('a container that replaces another has its fixed address', { tags: ['docker'] }, async () => {
   const { engine } = lab;
   const network = await create('replaced');
   const ip = hostAddresses(network.subnet, network.gateway)(7);
@@ -75,24 +74,22 @@ test('a container that replaces another has its fixed address', DOCKER, async ()
   expect(row?.addresses).toMatchObject([{ network: network.name, ip }]);
 });
 
-test(
-  'a container with a fixed address keeps its MAC address, on Podman as on Docker 20.10',
-  DOCKER,
-  async () => {
-    const network = await create('mac');
-    const ip = hostAddresses(network.subnet, network.gateway)(7);
-    const id = await lab.container('mac', undefined, { network: { name: network.name, ip, aliases: [] } });
-    const macs = new Set<string | undefined>();
-    for (const _ of [1, 2]) {
-      await lab.engine.docker.getContainer(id).restart({ t: 0 });
-      const { NetworkSettings } = await lab.engine.docker.getContainer(id).inspect();
-      macs.add(NetworkSettings.Networks[network.name]?.MacAddress);
-    }
-    // Docker 28 may choose a new one, which it announces.
-    const announces = !lab.onPodman && Number.parseFloat((await lab.engine.docker.version()).Version) >= 28;
-    expect(macs.size).toBeLessThanOrEqual(announces ? 2 : 1);
-  },
-);
+test('a container with a fixed address keeps its MAC address, on Podman as on Docker 20.10', {
+  tags: ['docker'],
+}, async () => {
+  const network = await create('mac');
+  const ip = hostAddresses(network.subnet, network.gateway)(7);
+  const id = await lab.container('mac', undefined, { network: { name: network.name, ip, aliases: [] } });
+  const macs = new Set<string | undefined>();
+  for (const _ of [1, 2]) {
+    await lab.engine.docker.getContainer(id).restart({ t: 0 });
+    const { NetworkSettings } = await lab.engine.docker.getContainer(id).inspect();
+    macs.add(NetworkSettings.Networks[network.name]?.MacAddress);
+  }
+  // Docker 28 may choose a new one, which it announces.
+  const announces = !lab.onPodman && Number.parseFloat((await lab.engine.docker.version()).Version) >= 28;
+  expect(macs.size).toBeLessThanOrEqual(announces ? 2 : 1);
+});
 
 test('Docker allows no fixed address in its default network, and before 29.1 only with a stated subnet; Podman in any', async () => {
   const { engine } = lab;

@@ -12,9 +12,9 @@ import { silentLog } from '../../../src/domain/log';
 import { observedRole } from '../../../src/domain/topology';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { runFailover } from '../../../src/operations/failover/run-failover';
+import { Fixture, work } from '../../fixtures/fixture';
 import { SSH_ALIAS, Sshd } from '../../lab/engines/sshd';
 import { Wire } from '../../lab/engines/wire';
-import { Fixture, work } from '../create/fixture';
 import { type Lab, openLab } from './lab';
 
 /** On the built-in engine all containers share it, so that no other test may use it. */

@@ -21,11 +21,10 @@ import { containerOf, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { ClientConnections, removeKeys } from '../../../src/operations/drill/drill-client';
 import { drill } from '../../../src/operations/drill/run-drill';
-import { CORE, DOCKER } from '../core';
-import { Fixture, quickFailover, work } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { Fixture, quickFailover, work } from '../../fixtures/fixture';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 const quick: Partial<SentinelSpec> & Partial<ClusterSpec> = { ...quickFailover(1000), nodeTimeoutMs: 1000 };
 
@@ -134,7 +133,7 @@ describe('a replication group', () => {
 });
 
 test('a master that is full refuses writes, evicts nothing, and has its old limit afterwards', {
-  ...CORE,
+  tags: ['core'],
   timeout: 60_000,
 }, async () => {
   const t = await create('replication', 'redis:8.0');
@@ -187,7 +186,7 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
 });
 
 test('a node that shares its network is paused instead of disconnected, and the report says so', {
-  ...DOCKER,
+  tags: ['docker'],
   timeout: 180_000,
 }, async () => {
   const t = await create('sentinel', 'redis:8.0', { ...quickFailover(4000), clients: 'host', replicas: 1 });

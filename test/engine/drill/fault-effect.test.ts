@@ -8,9 +8,9 @@ import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { FaultWitness } from '../../../src/operations/drill/fault-witness';
 import { drill, planPossibleDrill } from '../../../src/operations/drill/run-drill';
-import { EngineRelay } from '../create/engine-relay';
-import { Fixture, pollTopology, quickFailover, work } from '../create/fixture';
-import { headOf } from '../data-safety/shards';
+import { EngineRelay } from '../../fixtures/engine-relay';
+import { Fixture, pollTopology, quickFailover, work } from '../../fixtures/fixture';
+import { headOf } from '../../fixtures/shards';
 
 const fixture = new Fixture();
 let t: TopologySnapshot;

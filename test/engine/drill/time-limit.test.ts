@@ -1,11 +1,11 @@
 // A program that only knows the first master's address stays with it, so a drill would wait for it as long as it may.
 import { expect, test } from 'vitest';
-import { cli, succeed } from '../cli/command-line';
-import { quickFailover } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { cli, succeed } from '../../fixtures/command-line';
+import { quickFailover } from '../../fixtures/fixture';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { startLogging } from '../programs/own-log';
 
-const { create } = createTestbed();
+const { create } = topologiesPerTest();
 
 async function drillWithin(timeout: string, ...options: string[]) {
   const { name } = await create('sentinel', 'redis:8.0', {

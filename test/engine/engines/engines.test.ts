@@ -11,12 +11,12 @@ import { Failure } from '../../../src/domain/failure';
 import { containerOf } from '../../../src/domain/topology';
 import { startNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
+import { Fixture, work } from '../../fixtures/fixture';
 import { copyImage } from '../../lab/engines/docker-at';
 import { Podman } from '../../lab/engines/podman';
 import { SecondDockerd } from '../../lab/engines/second-dockerd';
 import { SSH_ALIAS, Sshd } from '../../lab/engines/sshd';
 import { run } from '../../lab/run';
-import { Fixture, work } from '../create/fixture';
 
 const IMAGE = 'redis:8.0';
 const SETUP_MS = 240_000;

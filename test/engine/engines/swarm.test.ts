@@ -1,5 +1,4 @@
 // @module-tag release
-// @module-tag slow
 // @module-tag docker
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,18 +29,18 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { PartlyRemoved, removeTopology } from '../../../src/operations/remove-topology';
-import { fill } from '../../bench/reshard/slot-data';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { cli } from '../../fixtures/command-line';
+import { Fixture, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { pathOf } from '../../fixtures/restore-path';
+import { fill } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, moveOf, UNHARMED } from '../../fixtures/slot-moves';
+import { testRows } from '../../fixtures/variants';
 import { copyImage } from '../../lab/engines/docker-at';
 import { Swarm } from '../../lab/engines/swarm';
 import { run } from '../../lab/run';
-import { deleteBackupsOf } from '../../search/backups';
-import { pathOf } from '../backup/restore-path';
-import { cli } from '../cli/command-line';
-import { onRows } from '../core';
-import { Fixture, work } from '../create/fixture';
 import { ACTS } from '../data-safety/acts';
-import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/testbed';
-import { Repairer } from '../repair/repairer';
 
 const IMAGE = 'redis:8.0';
 const SETUP_MS = 240_000;
@@ -89,10 +88,8 @@ const TRIOS: Record<Shape, readonly (readonly IntendedRole[])[]> = {
   cluster: [['master'], ['replica']],
 };
 
-onRows<[Shape]>(
+testRows<[Shape]>([['cluster'], ['replication'], ['sentinel']])(
   'a %s topology is spread over all machines, and fails over to another machine',
-  [['cluster'], ['replication'], ['sentinel']],
-  180_000,
   async (shape) => {
     const made = await fixture.create(await fixture.spec(shape, IMAGE));
     expect(made.state).toBe('complete');
@@ -105,6 +102,7 @@ onRows<[Shape]>(
     await removeTopology(fixture.monitor, made.id, work());
     expect(await fixture.leftovers(made.id)).toEqual([]);
   },
+  180_000,
 );
 
 test('every machine reports its address and its version of Docker', async () => {

@@ -1,4 +1,4 @@
-import type { ByHand } from '../discovery/by-hand';
+import type { ByHand } from '../../fixtures/by-hand';
 
 export const IMAGE = 'redis:7.0';
 /** Ports of the sentinels, which run in the host's network. */

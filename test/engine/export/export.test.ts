@@ -1,4 +1,3 @@
-// @module-tag slow
 // @module-tag posix
 // @module-tag docker
 import { randomBytes } from 'node:crypto';
@@ -20,14 +19,14 @@ import { newAuthority } from '../../../src/operations/tls/authority';
 import { checkTopology } from '../../../src/operations/verify/verify-topology';
 import { NotYet, waitUntil } from '../../../src/operations/wait';
 import { NodeConnection } from '../../../src/redis/connection';
+import { runProgram } from '../../fixtures/client-programs';
+import { Fixture, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { installPackages } from '../../lab/debian';
 import { ensureImages } from '../../lab/images';
 import { resultsDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { timedSay } from '../../lab/say';
-import { runProgram } from '../connection-code/client-programs';
-import { forRelease, onRows } from '../core';
-import { Fixture, work } from '../create/fixture';
 
 const fixture = new Fixture();
 type Auth = 'password' | 'users';
@@ -126,17 +125,15 @@ function write(files: readonly ExportedFile[]): string {
   return folder;
 }
 
-onRows<[Shape, string, Auth, Speech]>(
+testRows<[Shape, string, Auth, Speech]>([
+  ['replication', 'redis:7.0', 'password', 'plain'],
+  ['sentinel', 'redis:8.0', 'users', 'TLS'],
+  forRelease(['sentinel', 'redis:7.0', 'password', 'plain']),
+  forRelease(['cluster', 'valkey/valkey:9.1', 'users', 'plain']),
+  forRelease(['cluster', 'redis:7.0', 'password', 'TLS']),
+  ['cluster', 'redis:8.12', 'password', 'plain'],
+])(
   'docker-compose up makes the same again: %s, %s, %s, %s',
-  [
-    ['replication', 'redis:7.0', 'password', 'plain'],
-    ['sentinel', 'redis:8.0', 'users', 'TLS'],
-    forRelease(['sentinel', 'redis:7.0', 'password', 'plain']),
-    forRelease(['cluster', 'valkey/valkey:9.1', 'users', 'plain']),
-    forRelease(['cluster', 'redis:7.0', 'password', 'TLS']),
-    ['cluster', 'redis:8.12', 'password', 'plain'],
-  ],
-  180_000,
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const issuer =
@@ -155,18 +152,17 @@ onRows<[Shape, string, Auth, Speech]>(
       rmSync(folder, { recursive: true });
     }
   },
+  180_000,
 );
 
-onRows<[Shape, string, Auth, Speech]>(
+testRows<[Shape, string, Auth, Speech]>([
+  ['replication', 'valkey/valkey:8.1', 'password', 'plain'],
+  forRelease(['sentinel', 'redis:7.0', 'users', 'plain']),
+  ['sentinel', 'valkey/valkey:8.1', 'password', 'TLS'],
+  ['cluster', 'redis:8.0', 'users', 'TLS'],
+  forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
+])(
   'the script of commands makes the same again: %s, %s, %s, %s',
-  [
-    ['replication', 'valkey/valkey:8.1', 'password', 'plain'],
-    forRelease(['sentinel', 'redis:7.0', 'users', 'plain']),
-    ['sentinel', 'valkey/valkey:8.1', 'password', 'TLS'],
-    ['cluster', 'redis:8.0', 'users', 'TLS'],
-    forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
-  ],
-  240_000,
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const script = shellScript(made, render);
@@ -190,4 +186,5 @@ onRows<[Shape, string, Auth, Speech]>(
       rmSync(folder, { recursive: true });
     }
   },
+  240_000,
 );

@@ -1,13 +1,12 @@
 import { afterAll, expect, test } from 'vitest';
 import { blueprintNow } from '../../../src/app/export';
 import { takenPorts } from '../../../src/docker/ports';
-import { CORE } from '../core';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
-test('what is exported takes ports that the original and others leave free', CORE, async () => {
+test('what is exported takes ports that the original and others leave free', { tags: ['core'] }, async () => {
   const { id, name, nodes } = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0 }),
   );

@@ -4,7 +4,7 @@ import { NEVER } from '../../../src/domain/operation-context';
 import { provePingsAnswered } from '../../../src/operations/failover/answered-pings';
 import { nodeHandles } from '../../../src/operations/node-handle';
 import type { NodeConnection } from '../../../src/redis/connection';
-import { Fixture } from '../create/fixture';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

@@ -3,7 +3,7 @@ import { applicationOn } from '../../../src/app/application';
 import { failOver } from '../../../src/app/failover';
 import { failOverTool } from '../../../src/app/tools/changing';
 import { observedRole } from '../../../src/domain/topology';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -10,10 +10,10 @@ import { observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { tags } from '../../bench/reshard/slot-data';
-import { cli, succeed } from '../cli/command-line';
-import { Fixture, node, work } from '../create/fixture';
-import { ATOMIC, master, moveOf } from '../migration/testbed';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { tags } from '../../fixtures/slot-data';
+import { ATOMIC, master, moveOf } from '../../fixtures/slot-moves';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

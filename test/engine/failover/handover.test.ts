@@ -13,10 +13,10 @@ import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/op
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
+import { Watch } from '../../fixtures/findings-watch';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { onEveryServer } from '../../fixtures/variants';
 import { ensureImages } from '../../lab/images';
-import { CORE, DOCKER, onEveryServer, SLOW_CORE } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { Watch } from '../findings/watch';
 
 const run = promisify(execFile);
 const fixture = new Fixture();
@@ -72,7 +72,9 @@ const lastReplica = (id: string) => {
   return found;
 };
 
-test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause them', DOCKER, async () => {
+test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause them', {
+  tags: ['docker'],
+}, async () => {
   await ensureImages(['redis:6.2'], () => {});
   const t = await fixture.create(await fixture.spec('cluster', 'redis:6.2'));
   const seen = await underWrite(fixture.monitor, t.id, 500, () =>
@@ -87,7 +89,9 @@ onEveryServer('redis:8.0', (image) => {
     test(
       `${shape}: the chosen replica is master, nothing is lost, ${isTimed(shape) ? 'writers wait within the bound, ' : ''}and there is no finding`,
       // In `npm test`, a journey fails over Sentinel.
-      { replication: CORE, sentinel: SLOW_CORE, cluster: CORE }[shape],
+      { replication: { tags: ['core'] }, sentinel: { tags: ['prefer-docker'] }, cluster: { tags: ['core'] } }[
+        shape
+      ],
       async () => {
         const t = await fixture.create(await fixture.spec(shape, image));
         await watch.expect(t.id, []);
@@ -179,7 +183,7 @@ test('a lone sentinel monitors the new master', async () => {
 });
 
 describe.each(SHAPES)('%s: nothing changes and writers go on', (shape) => {
-  test('when the replica cannot catch up, and when it is cancelled', DOCKER, async () => {
+  test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {
     const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'password' }), {
       password: 'p w"1',
     });
@@ -232,29 +236,27 @@ describe.each(SHAPES)('%s: nothing changes and writers go on', (shape) => {
   });
 });
 
-test(
-  'replication: the master is dead; a replica is promoted, and the master comes back as a replica',
-  SLOW_CORE,
-  async () => {
-    const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
-    const old = node(t, (n) => observedRole(n) === 'master');
-    await killNodes(fixture.monitor, [old.id], work());
-    const now = await fixture.monitor.askAll(t.id);
-    if (!now) throw new Error('it is there');
-    const chosen = lastReplica(t.id);
-    const plan = planFailover(now, chosen.id);
-    expect(plan).toMatchObject({ kind: 'cannot', promotions: [{ method: 'promote', behindBytes: 0 }] });
-    expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
-      'unavailable',
-    );
-    const result = await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
-    expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
-    await startNodes(fixture.monitor, [old.id], work());
-    await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
-    expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
-    await removeTopology(fixture.monitor, t.id, work());
-  },
-);
+test('replication: the master is dead; a replica is promoted, and the master comes back as a replica', {
+  tags: ['prefer-docker'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
+  const old = node(t, (n) => observedRole(n) === 'master');
+  await killNodes(fixture.monitor, [old.id], work());
+  const now = await fixture.monitor.askAll(t.id);
+  if (!now) throw new Error('it is there');
+  const chosen = lastReplica(t.id);
+  const plan = planFailover(now, chosen.id);
+  expect(plan).toMatchObject({ kind: 'cannot', promotions: [{ method: 'promote', behindBytes: 0 }] });
+  expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
+    'unavailable',
+  );
+  const result = await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
+  expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
+  await startNodes(fixture.monitor, [old.id], work());
+  await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
+  expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
+  await removeTopology(fixture.monitor, t.id, work());
+});
 
 test('sentinel: the master is dead and nobody has noticed; a replica is promoted, the sentinels follow', async () => {
   const t = await fixture.create(

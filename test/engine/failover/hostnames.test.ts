@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../src/domain/text';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const hand = new ByHand();
 afterAll(() => hand.dispose(), 60_000);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { work } from '../create/fixture';
-import { headOf } from '../data-safety/shards';
-import { createTestbed } from '../data-safety/testbed';
+import { work } from '../../fixtures/fixture';
+import { headOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 test('a failover ends well among so many nodes that most seldom hear from the old master', async () => {
   // More ports than a block has: these are above all blocks (lab/port-blocks.ts).

@@ -7,9 +7,9 @@ import { promote } from '../../../src/operations/failover/promote';
 import { rejoinAsReplicas } from '../../../src/operations/failover/rejoin-as-replica';
 import { StepLog } from '../../../src/operations/failover/switch-roles';
 import { startNodes } from '../../../src/operations/lifecycle';
-import { observed, topology as topologyOf } from '../../unit/domain/observed';
-import { work } from '../create/fixture';
-import { ByHand, ports } from '../discovery/by-hand';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
+import { observed, topology as topologyOf } from '../../fixtures/offline/observed';
 
 /** Masters that somebody else started, and that nobody but their own configuration can keep from being master again. */
 const hand = new ByHand();

@@ -5,8 +5,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { keysOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { CORE } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -45,7 +44,7 @@ test.for([
   ],
 ] as const)(
   'a failover is refused after the %s ran %s',
-  CORE,
+  { tags: ['core'] },
   async ([role, change, undo, cause, canAccept]) => {
     await fixture.run(nodes[role], ...change.split(' '));
     const error = await runFailover(fixture.monitor, id, undefined, work()).catch((e: unknown) => e);
@@ -56,7 +55,7 @@ test.for([
   },
 );
 
-test('an accepted eviction is reported instead of "nothing was lost"', CORE, async () => {
+test('an accepted eviction is reported instead of "nothing was lost"', { tags: ['core'] }, async () => {
   await fixture.run(nodes.replica, 'CONFIG', 'SET', 'maxmemory', '5mb', 'maxmemory-policy', 'allkeys-lru');
   const outcome = await runFailover(fixture.monitor, id, undefined, { ...work(), acceptLoss: true });
   expect(outcome.evictedKeys).toBeGreaterThan(1000);

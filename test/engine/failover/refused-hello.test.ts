@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { topologyStructure } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { AppFixture } from '../create/app-fixture';
-import { work } from '../create/fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 

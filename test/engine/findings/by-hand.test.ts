@@ -1,8 +1,8 @@
 // @module-tag docker
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ByHand } from '../discovery/by-hand';
-import { Watch } from './watch';
+import { ByHand } from '../../fixtures/by-hand';
+import { Watch } from '../../fixtures/findings-watch';
 
 const IMAGE = 'redis:7.0';
 const hand = new ByHand();

@@ -5,10 +5,9 @@ import { render } from '../../../src/domain/text';
 import { containerOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { gatherEvidence } from '../../../src/monitor/collect-evidence';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { DOCKER } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { docker } from './docker';
-import { Watch } from './watch';
+import { docker } from '../../fixtures/docker-command';
+import { Watch } from '../../fixtures/findings-watch';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const watch = new Watch(fixture);
@@ -177,7 +176,7 @@ test('a node that left the cluster', async () => {
   await wellAgain();
 }, 120_000);
 
-test('a node that is cut off from its network', { ...DOCKER, timeout: 120_000 }, async () => {
+test('a node that is cut off from its network', { tags: ['docker'], timeout: 120_000 }, async () => {
   const { networkName = '', name, ip = '' } = containerOf(at(1));
   await docker('network', 'disconnect', networkName, name);
   // That its master has no replica now is a consequence, and ends with the same repair.

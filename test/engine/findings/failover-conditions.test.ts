@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { type Diagnosis, diagnoseTopology } from '../../../src/app/diagnose';
 import { verifyTopology } from '../../../src/app/verify';
 import { render } from '../../../src/domain/text';
-import { work } from '../create/fixture';
-import { Project, SERVER } from '../no-harm/project';
+import { work } from '../../fixtures/fixture';
+import { SERVER, UserProject } from '../../fixtures/user-project';
 
 const sentinel = (...lines: string[]): string[] => [
   'sh',
@@ -12,14 +12,14 @@ const sentinel = (...lines: string[]): string[] => [
   `printf '%s\\n' '${lines.join("' '")}' >/data/s.conf; exec redis-sentinel /data/s.conf`,
 ];
 
-const diagnose = async (project: Project, name: string): Promise<Diagnosis> =>
+const diagnose = async (project: UserProject, name: string): Promise<Diagnosis> =>
   diagnoseTopology(project.app, (await project.look(name)).id);
 
 const doubtsOf = ({ conditions = [] }: Pick<Diagnosis, 'conditions'>): string[] =>
   conditions.flatMap(({ id, outcome }) => (outcome === 'confirmed' ? [] : `${id} ${outcome}`));
 
 test('sentinels of Redis 6.2 that may not ask for votes fail the check, until they may', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const image = 'redis:6.2';
   await project.service('a', SERVER, { image });
   await project.service('b', `${SERVER} --replicaof ${await project.ip('a')} 6379`, { image });
@@ -52,7 +52,7 @@ test('sentinels of Redis 6.2 that may not ask for votes fail the check, until th
 });
 
 test('a stopped replica is named as what cuts its own replica off, and logins that fail are counted', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   await project.service('c', `${SERVER} --replicaof ${await project.ip('b')} 6379`);
   await project.says('c', 'INFO replication', /link_status:up/);
@@ -65,7 +65,7 @@ test('a stopped replica is named as what cuts its own replica off, and logins th
 });
 
 test('a sentinel in the network of the master’s container could not replace it', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   const command = sentinel(`sentinel monitor main ${await project.ip('a')} 6379 1`);
   await project.run('s', '--network', `container:${project.name('a')}`, 'redis:8.0', ...command);
@@ -75,7 +75,7 @@ test('a sentinel in the network of the master’s container could not replace it
 });
 
 test('the sentinels of two projects that claim one replica are mixed', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const other = { project: project.name('blog') };
   await project.pair();
   await project.service('s1', sentinel(`sentinel monitor shop ${await project.ip('a')} 6379 1`));

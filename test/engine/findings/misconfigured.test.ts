@@ -1,8 +1,8 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { causesIn } from '../../../src/domain/findings/rule';
-import { ByHand } from '../discovery/by-hand';
-import { sentences, Watch } from './watch';
+import { ByHand } from '../../fixtures/by-hand';
+import { sentences, Watch } from '../../fixtures/findings-watch';
 
 const IMAGE = 'redis:8.0';
 const SERVER = 'exec redis-server --repl-diskless-sync-delay 0';

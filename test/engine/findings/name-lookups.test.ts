@@ -1,10 +1,10 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
 import { diagnoseTopology } from '../../../src/app/diagnose';
-import { Project, SERVER } from '../no-harm/project';
+import { SERVER, UserProject } from '../../fixtures/user-project';
 
 /** Runs a service whose lookups of unknown names take 4 s: its DNS server is an unused address of its own network. */
-async function offline(project: Project, name: string, script: string): Promise<void> {
+async function offline(project: UserProject, name: string, script: string): Promise<void> {
   const silent = (await project.ip('a')).replace(/\d+$/, '250');
   await project.run(
     name,
@@ -16,7 +16,7 @@ async function offline(project: Project, name: string, script: string): Promise<
 }
 
 test('a replica that is blocked in looking up its dead master is found and promoted', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', SERVER);
   await offline(project, 'b', `exec ${SERVER} --replicaof a 6379`);
   await project.says('a', 'SET k 1', /OK/);
@@ -34,7 +34,7 @@ test('a replica that is blocked in looking up its dead master is found and promo
 });
 
 test('a sentinel that would be blocked in looking up its master is reported while the master still runs', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   const lines = `'resolve-hostnames yes' 'monitor main a 6379 1'`;
   await offline(

@@ -7,9 +7,8 @@ import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
 import { NodeConnection } from '../../../src/redis/connection';
-import { CORE } from '../core';
-import { Fixture } from '../create/fixture';
-import { docker } from './docker';
+import { docker } from '../../fixtures/docker-command';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 let id = '';
@@ -52,12 +51,14 @@ function secondConnection(): NodeConnection {
   return new NodeConnection(target);
 }
 
-test('a diagnosis of a healthy topology finds nothing and writes nothing', CORE, async () => {
+test('a diagnosis of a healthy topology finds nothing and writes nothing', { tags: ['core'] }, async () => {
   expect((await status()).findings).toEqual([]);
   expect(await fixture.run(master, 'DBSIZE')).toBe(0);
 });
 
-test('a master that cannot save its snapshot is an error, with the line from its log', CORE, async () => {
+test('a master that cannot save its snapshot is an error, with the line from its log', {
+  tags: ['core'],
+}, async () => {
   // Unlike missing permissions, this also stops a server that runs as root.
   await shell(master, 'rm -f /data/dump.rdb && mkdir /data/dump.rdb');
   await fixture.run(master, 'BGSAVE');

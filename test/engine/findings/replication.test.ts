@@ -2,10 +2,9 @@ import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { CORE, DOCKER } from '../core';
-import { Fixture } from '../create/fixture';
-import { docker } from './docker';
-import { Watch } from './watch';
+import { docker } from '../../fixtures/docker-command';
+import { Watch } from '../../fixtures/findings-watch';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const watch = new Watch(fixture);
@@ -118,7 +117,7 @@ test('two replicas of each other', async () => {
   await wellAgain();
 });
 
-test('two masters', CORE, async () => {
+test('two masters', { tags: ['core'] }, async () => {
   await fixture.run(two, 'REPLICAOF', 'NO', 'ONE');
   const [found] = await watch.expect(id, ['two-masters']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
@@ -146,7 +145,7 @@ test('a master that wants a password, from replicas that have none, and then a w
   await wellAgain();
 });
 
-test('a master in protected mode', DOCKER, async () => {
+test('a master in protected mode', { tags: ['docker'] }, async () => {
   await set(master, 'protected-mode', 'yes');
   await cutReplicas();
   await watch.expect(id, ['protected-mode', 'link-protected-mode']);
@@ -191,7 +190,7 @@ test('a master that would load an outdated append-only file', async () => {
   await wellAgain();
 });
 
-test('a master that forgets and restarts by itself', DOCKER, async () => {
+test('a master that forgets and restarts by itself', { tags: ['docker'] }, async () => {
   await docker('update', '--restart', 'always', containerOf(master).name);
   await set(master, 'appendonly', 'no');
   await fixture.run(master, 'CONFIG', 'REWRITE');
@@ -263,7 +262,7 @@ test('a master that is stopped', async () => {
   await wellAgain();
 });
 
-test('a container killed for its memory', DOCKER, async () => {
+test('a container killed for its memory', { tags: ['docker'] }, async () => {
   await docker('update', '--memory', '20m', '--memory-swap', '20m', containerOf(one).name);
   await fixture.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
   // The kernel kills the server in the middle of it.
@@ -279,7 +278,7 @@ test('a container killed for its memory', DOCKER, async () => {
   await wellAgain();
 });
 
-test('a container that keeps restarting', DOCKER, async () => {
+test('a container that keeps restarting', { tags: ['docker'] }, async () => {
   await docker('exec', containerOf(two).name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
   await docker('update', '--restart', 'always', containerOf(two).name);
   await docker('restart', '-t', '1', containerOf(two).name);

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { Fixture } from '../create/fixture';
-import { docker } from './docker';
-import { sentences, Watch } from './watch';
+import { docker } from '../../fixtures/docker-command';
+import { sentences, Watch } from '../../fixtures/findings-watch';
+import { Fixture } from '../../fixtures/fixture';
 import { cut, restoreWire } from './wires';
 
 const fixture = new Fixture();

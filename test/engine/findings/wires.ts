@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { docker } from '../../fixtures/docker-command';
 import { programOf } from '../../lab/engines/program';
-import { docker } from './docker';
 
 const run = promisify(execFile);
 

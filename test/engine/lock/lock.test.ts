@@ -10,8 +10,7 @@ import { listLeaseVolumes } from '../../../src/docker/volumes';
 import { Failure } from '../../../src/domain/failure';
 import { render, text } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
-import { CORE } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 /** Two windows, each with its own engine connection. */
 const [fixture, otherFixture] = [new Fixture(), new Fixture()];
@@ -54,49 +53,41 @@ function failOverAndStop(id: string, replica: string, atStep: string) {
   return { child, reached, over };
 }
 
-test(
-  'who comes while an operation runs is told which, since when and where; faults go on',
-  CORE,
-  async () => {
-    const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
-    await otherFixture.monitor.refresh();
-    const replica = node(t, (n) => observedRole(n) === 'replica');
-    const began = Promise.withResolvers<void>();
-    const end = Promise.withResolvers<void>();
-    const running = runOperation(
-      here,
-      t,
-      { doing: text('Moving slots in {0}', t.name) },
-      work(),
-      async () => {
-        began.resolve();
-        await end.promise;
-      },
-    );
-    await began.promise;
+test('who comes while an operation runs is told which, since when and where; faults go on', {
+  tags: ['core'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
+  await otherFixture.monitor.refresh();
+  const replica = node(t, (n) => observedRole(n) === 'replica');
+  const began = Promise.withResolvers<void>();
+  const end = Promise.withResolvers<void>();
+  const running = runOperation(here, t, { doing: text('Moving slots in {0}', t.name) }, work(), async () => {
+    began.resolve();
+    await end.promise;
+  });
+  await began.promise;
 
-    const busy = `${t.name} is busy: Moving slots in ${t.name}`;
-    expect(told(await failureOf(failOver(here, t, undefined, work())))).toEqual([
-      busy,
-      expect.stringMatching(/^That operation was started here \d+ ms ago\. /),
-    ]);
-    expect(told(await failureOf(failOver(there, t, undefined, work())))).toEqual([
-      busy,
-      expect.stringMatching(/^That operation was started [\d.]+ m?s ago in shop \(a\)\. /),
-    ]);
-    const act = (name: NodeActionName) =>
-      actOnNodes(there, name, [{ node: replica, topology: otherFixture.get(t.id) }], work());
-    expect(told(await failureOf(act('stop')))[0]).toBe(busy);
-    for (const fault of ['pause', 'unpause', 'kill', 'start'] as const) await act(fault);
-    expect(told(await failureOf(removeTopology(there, t, work())))[0]).toBe(busy);
+  const busy = `${t.name} is busy: Moving slots in ${t.name}`;
+  expect(told(await failureOf(failOver(here, t, undefined, work())))).toEqual([
+    busy,
+    expect.stringMatching(/^That operation was started here \d+ ms ago\. /),
+  ]);
+  expect(told(await failureOf(failOver(there, t, undefined, work())))).toEqual([
+    busy,
+    expect.stringMatching(/^That operation was started [\d.]+ m?s ago in shop \(a\)\. /),
+  ]);
+  const act = (name: NodeActionName) =>
+    actOnNodes(there, name, [{ node: replica, topology: otherFixture.get(t.id) }], work());
+  expect(told(await failureOf(act('stop')))[0]).toBe(busy);
+  for (const fault of ['pause', 'unpause', 'kill', 'start'] as const) await act(fault);
+  expect(told(await failureOf(removeTopology(there, t, work())))[0]).toBe(busy);
 
-    end.resolve();
-    await running;
-    await removeTopology(there, t, work());
-    expect(await fixture.leftovers(t.id)).toEqual([]);
-    expect(await listLeaseVolumes(await fixture.engine(), t.id)).toEqual([]);
-  },
-);
+  end.resolve();
+  await running;
+  await removeTopology(there, t, work());
+  expect(await fixture.leftovers(t.id)).toEqual([]);
+  expect(await listLeaseVolumes(await fixture.engine(), t.id)).toEqual([]);
+});
 
 test('a window that dies in the middle of an operation locks nobody out', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));

@@ -8,9 +8,9 @@ import { beginRestore } from '../../../src/docker/restore-records';
 import { listAllLeaseVolumes } from '../../../src/docker/volumes';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { ofName } from '../../../src/monitor/known-topologies';
-import { savedVolumes } from '../backup/remains';
-import { cli, type Started, start, succeed } from '../cli/command-line';
-import { Fixture } from '../create/fixture';
+import { savedVolumes } from '../../fixtures/backup-remains';
+import { cli, type Started, start, succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'import-'));

@@ -7,8 +7,8 @@ import type { OperationContext } from '../../../src/domain/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
 import { replaceNode } from '../../../src/operations/repair/recreate-node';
-import { work } from '../create/fixture';
-import { ByHand, ports } from '../discovery/by-hand';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 /** The lock of a discovered topology, while a repair replaces its containers. */
 const IMAGE = 'redis:8.0';

@@ -11,14 +11,14 @@ import { containerOf, ownSlots } from '../../../src/domain/topology';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { fill, tags } from '../../bench/reshard/slot-data';
-import { CORE, forRelease, type Server, testRows } from '../core';
-import { node, work } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { node, work } from '../../fixtures/fixture';
+import { fill, tags } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, moveOf, plant, UNHARMED } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { forRelease, type Server, testRows } from '../../fixtures/variants';
 import { around, debug } from './faults';
-import { firstSlots, harm, master, moveOf, plant, UNHARMED } from './testbed';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 const KEYS = 3;
 
@@ -81,25 +81,23 @@ testRows<[Server]>([['redis:8.6'], forRelease(['redis:8.0']), forRelease(['valke
   },
 );
 
-test(
-  'with min-replicas-to-write, Redis 8.6 moves slots key by key, unless the source cannot',
-  CORE,
-  async () => {
-    const { t, from, slots, move } = await filled('redis:8.6', { extraConfig: ['min-replicas-to-write 1'] });
-    const result = await move('atomic', slots.slice(0, 100));
-    expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', keysMoved: 100 * KEYS });
-    expect(result.remarks.map((remark) => render(remark))).toEqual([
-      expect.stringContaining('before Redis 8.12'),
-    ]);
-    await needReplicas(from, 2);
-    expect(await move(undefined, slots.slice(100))).toMatchObject({
-      outcome: 'done',
-      method: 'atomic',
-      remarks: [],
-    });
-    expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-  },
-);
+test('with min-replicas-to-write, Redis 8.6 moves slots key by key, unless the source cannot', {
+  tags: ['core'],
+}, async () => {
+  const { t, from, slots, move } = await filled('redis:8.6', { extraConfig: ['min-replicas-to-write 1'] });
+  const result = await move('atomic', slots.slice(0, 100));
+  expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', keysMoved: 100 * KEYS });
+  expect(result.remarks.map((remark) => render(remark))).toEqual([
+    expect.stringContaining('before Redis 8.12'),
+  ]);
+  await needReplicas(from, 2);
+  expect(await move(undefined, slots.slice(100))).toMatchObject({
+    outcome: 'done',
+    method: 'atomic',
+    remarks: [],
+  });
+  expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
+});
 
 test('an atomic migration is canceled when its target begins to reject keys', async () => {
   const { t, from, to, move, moved } = await filled('redis:8.6');

@@ -8,10 +8,10 @@ import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { NodeConnection } from '../../../src/redis/connection';
-import { fill } from '../../bench/reshard/slot-data';
 import { SteadyClient } from '../../bench/reshard/steady-client';
-import { Fixture, node, work } from '../create/fixture';
-import { ATOMIC, firstSlots, harm, master, moveOf, seen, UNHARMED } from './testbed';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { ATOMIC, firstSlots, harm, master, moveOf, seen, UNHARMED } from '../../fixtures/slot-moves';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -4,10 +4,10 @@ import { render } from '../../../src/domain/text';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { fill, tags } from '../../bench/reshard/slot-data';
-import { onEveryServer } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { firstSlots, harm, master, moveOf, plant, UNHARMED } from './testbed';
+import { Fixture, work } from '../../fixtures/fixture';
+import { fill, tags } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, moveOf, plant, UNHARMED } from '../../fixtures/slot-moves';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { estimateMigration } from '../../../src/operations/migration/estimate';
-import { Fixture } from '../create/fixture';
-import { firstSlots, master, moveOf } from './testbed';
+import { Fixture } from '../../fixtures/fixture';
+import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

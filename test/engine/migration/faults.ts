@@ -2,7 +2,7 @@ import { onTestFinished, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { MigrationNodes } from '../../../src/operations/migration/migration-node';
 import { NodeConnection } from '../../../src/redis/connection';
-import type { Fixture } from '../create/fixture';
+import type { Fixture } from '../../fixtures/fixture';
 
 /** Sends DEBUG commands in one batch, from inside a node's container. */
 export async function debug(

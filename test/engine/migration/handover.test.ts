@@ -10,14 +10,14 @@ import { WritesAtRisk } from '../../../src/operations/migration/handover-guard';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { NodeConnection } from '../../../src/redis/connection';
-import type { Server } from '../core';
-import { node, work } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
-import { fillSlot } from '../failover/fill-slot';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { node, work } from '../../fixtures/fixture';
+import { master, moveOf } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import type { Server } from '../../fixtures/variants';
 import { around, debug } from './faults';
-import { master, moveOf } from './testbed';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 
 const SLOT = 0;
 

@@ -3,9 +3,9 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import { render } from '../../../src/domain/text';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { Fixture, work } from '../../fixtures/fixture';
+import { master, moveOf } from '../../fixtures/slot-moves';
 import { Unavailable } from '../../lab/unavailable';
-import { Fixture, work } from '../create/fixture';
-import { master, moveOf } from './testbed';
 
 /** The official image has the module. The one built from Debian's packages does not. */
 const IMAGE = process.env.LAB_MODULES_IMAGE ?? 'redis:8.0';

@@ -4,12 +4,12 @@ import { estimateMigration } from '../../../src/operations/migration/estimate';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { fill } from '../../bench/reshard/slot-data';
 import { SteadyClient } from '../../bench/reshard/steady-client';
-import { CORE, onEveryServer } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
-import { firstSlots, harm, master, moveOf, movesWholeSlots, seen, UNHARMED } from './testbed';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { Fixture, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, moveOf, movesWholeSlots, seen, UNHARMED } from '../../fixtures/slot-moves';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -18,49 +18,47 @@ const KEYS = 4;
 const PASSWORD = 'p "w\\d';
 
 onEveryServer('valkey/valkey:9.1', (image) => {
-  test(
-    '500 slots of two masters go to the third key by key, a client working all the while',
-    CORE,
-    async () => {
-      const t = await fixture.create(await fixture.spec('cluster', image, { auth: 'password' }), {
-        password: PASSWORD,
-      });
-      await fill(fixture.monitor, t, KEYS);
-      const [a, b, c] = [master(t, 0), master(t, 1), master(t, 2)];
-      const [ofA, ofB] = [firstSlots(a, 250), firstSlots(b, 250)];
-      const moves = [moveOf(a, c, ofA), moveOf(b, c, ofB)];
-      const estimate = await estimateMigration(fixture.monitor, t.id, moves);
-      expect(estimate).toMatchObject({
-        keys: 500 * KEYS,
-        method: (await movesWholeSlots(fixture, a)) ? 'atomic' : 'keyByKey',
-      });
-      const client = new SteadyClient(t, [...ofA, ...ofB], PASSWORD);
-      await client.start();
-      const result = await moveSlots(
-        fixture.monitor,
-        new Migrations(),
-        t.id,
-        moves,
-        { method: 'keyByKey' },
-        work(),
-      );
-      const met = await client.stop();
-      expect(result).toMatchObject({ outcome: 'done', slotsMoved: 500, method: 'keyByKey' });
-      expect(result.keysMoved).toBeGreaterThanOrEqual(500 * KEYS);
-      expect(result.remarks).toEqual([]);
-      expect(met.wrong).toEqual([]);
-      expect(met.operations).toBeGreaterThan(100);
-      expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-      const now = fixture.get(t.id);
-      expect(await client.lost(fixture.monitor, now)).toBe(0);
-      const { owner, disputed } = slotOwners(now);
-      expect(new Set([...ofA, ...ofB].map((slot) => owner[slot]))).toEqual(new Set([c.id]));
-      expect(disputed).toEqual([]);
+  test('500 slots of two masters go to the third key by key, a client working all the while', {
+    tags: ['core'],
+  }, async () => {
+    const t = await fixture.create(await fixture.spec('cluster', image, { auth: 'password' }), {
+      password: PASSWORD,
+    });
+    await fill(fixture.monitor, t, KEYS);
+    const [a, b, c] = [master(t, 0), master(t, 1), master(t, 2)];
+    const [ofA, ofB] = [firstSlots(a, 250), firstSlots(b, 250)];
+    const moves = [moveOf(a, c, ofA), moveOf(b, c, ofB)];
+    const estimate = await estimateMigration(fixture.monitor, t.id, moves);
+    expect(estimate).toMatchObject({
+      keys: 500 * KEYS,
+      method: (await movesWholeSlots(fixture, a)) ? 'atomic' : 'keyByKey',
+    });
+    const client = new SteadyClient(t, [...ofA, ...ofB], PASSWORD);
+    await client.start();
+    const result = await moveSlots(
+      fixture.monitor,
+      new Migrations(),
+      t.id,
+      moves,
+      { method: 'keyByKey' },
+      work(),
+    );
+    const met = await client.stop();
+    expect(result).toMatchObject({ outcome: 'done', slotsMoved: 500, method: 'keyByKey' });
+    expect(result.keysMoved).toBeGreaterThanOrEqual(500 * KEYS);
+    expect(result.remarks).toEqual([]);
+    expect(met.wrong).toEqual([]);
+    expect(met.operations).toBeGreaterThan(100);
+    expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
+    const now = fixture.get(t.id);
+    expect(await client.lost(fixture.monitor, now)).toBe(0);
+    const { owner, disputed } = slotOwners(now);
+    expect(new Set([...ofA, ...ofB].map((slot) => owner[slot]))).toEqual(new Set([c.id]));
+    expect(disputed).toEqual([]);
 
-      await brakes(t.id);
-      await removeTopology(fixture.monitor, t.id, work());
-    },
-  );
+    await brakes(t.id);
+    await removeTopology(fixture.monitor, t.id, work());
+  });
 });
 
 /** Pause, continue and cancel: nothing moves while paused, nothing is open once cancelled. */

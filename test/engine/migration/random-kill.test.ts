@@ -1,10 +1,10 @@
 import { afterAll, expect } from 'vitest';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { killMovers } from '../../bench/reshard/random-kill';
-import { fill } from '../../bench/reshard/slot-data';
 import { SteadyClient } from '../../bench/reshard/steady-client';
-import { forRelease, testRows } from '../core';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

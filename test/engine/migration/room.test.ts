@@ -10,10 +10,10 @@ import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { readMemory } from '../../../src/operations/read-memory';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
-import { tags } from '../../bench/reshard/slot-data';
-import { describeRows, forRelease } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { master, moveOf } from './testbed';
+import { Fixture, work } from '../../fixtures/fixture';
+import { tags } from '../../fixtures/slot-data';
+import { master, moveOf } from '../../fixtures/slot-moves';
+import { describeRows, forRelease } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -11,11 +11,11 @@ import { finishMigration, undoMigration } from '../../../src/operations/migratio
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { fill } from '../../bench/reshard/slot-data';
-import { onEveryServer } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { Repairer } from '../repair/repairer';
-import { firstSlots, harm, leave, master, moveOf, seen, UNHARMED } from './testbed';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { fill } from '../../fixtures/slot-data';
+import { firstSlots, harm, leave, master, moveOf, seen, UNHARMED } from '../../fixtures/slot-moves';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const repairer = new Repairer(fixture.monitor);

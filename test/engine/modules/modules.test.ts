@@ -10,12 +10,11 @@ import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { runProgram } from '../connection-code/client-programs';
-import { CORE, DOCKER } from '../core';
-import { Fixture, pollTopology, quickFailover, work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
-import { docker } from '../findings/docker';
-import { Repairer } from '../repair/repairer';
+import { ByHand } from '../../fixtures/by-hand';
+import { runProgram } from '../../fixtures/client-programs';
+import { docker } from '../../fixtures/docker-command';
+import { Fixture, pollTopology, quickFailover, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
 
 /** Servers of an image whose entry point loads modules, as that of redis:8 does: CONFIG REWRITE names them once more. */
 const fixture = new Fixture();
@@ -59,7 +58,7 @@ async function well(topologyId: string): Promise<void> {
     expect(String(await fixture.run(n, 'MODULE', 'LIST'))).toContain('redisearch.so');
 }
 
-test('a cluster starts again, whoever restarts it', CORE, async () => {
+test('a cluster starts again, whoever restarts it', { tags: ['core'] }, async () => {
   const nodes = fixture.get(cluster).nodes;
   await rewrite(nodes);
   const ids = nodes.map((n) => n.id);
@@ -210,7 +209,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
   byHand.dispose();
 });
 
-test('exported servers start again', DOCKER, async () => {
+test('exported servers start again', { tags: ['docker'] }, async () => {
   const { id } = await fixture.create(await fixture.spec('replication', image, { replicas: 1 }));
   const blueprint = await blueprintNow(fixture.monitor, id, work().signal);
   await removeTopology(fixture.monitor, id, work());

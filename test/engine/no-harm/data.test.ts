@@ -2,14 +2,13 @@
 import { expect, test, vi } from 'vitest';
 import { totalKeys } from '../../../src/domain/backup';
 import { LossRefused } from '../../../src/domain/loss';
-import { CORE } from '../core';
-import { Project, SERVER } from './project';
+import { SERVER, UserProject } from '../../fixtures/user-project';
 
 vi.setConfig({ testTimeout: 180_000 });
 
 /** Two servers with different histories that replicate each other. */
-async function ring(writes: Record<'a' | 'b', string[]>): Promise<Project> {
-  const project = await Project.create();
+async function ring(writes: Record<'a' | 'b', string[]>): Promise<UserProject> {
+  const project = await UserProject.create();
   for (const [name, commands] of Object.entries(writes)) {
     await project.service(name, SERVER);
     await project.says(name, 'PING', /PONG/);
@@ -29,7 +28,9 @@ test('across histories, the replica that has all keys of the other becomes maste
   expect(await project.backups()).toEqual([]);
 });
 
-test('if each has data of its own, the loss needs consent, and is backed up', CORE, async () => {
+test('if each has data of its own, the loss needs consent, and is backed up', {
+  tags: ['core'],
+}, async () => {
   const project = await ring({
     a: ['SET k mine', '-n 2 SET only here'],
     b: ['MSET k theirs x 1 y 2'],
@@ -47,7 +48,7 @@ test('if each has data of its own, the loss needs consent, and is backed up', CO
 });
 
 test('a replica with other data is backed up before it is reconnected', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', `${SERVER} --requirepass pw`);
   await project.service('b', SERVER);
   await project.says('a', '-a pw MSET x 1 y 2', /OK/);
@@ -59,7 +60,7 @@ test('a replica with other data is backed up before it is reconnected', async ()
 });
 
 test('cluster nodes that have lost their nodes.conf are joined around the fullest copies', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   // n1 is a replica that had not received the last write of n4.
   const keys = { n1: ['{b}1'], n2: ['c'], n3: ['a'], n4: ['{b}1', '{b}2'] };
   for (const [name, own] of Object.entries(keys)) {
@@ -75,7 +76,7 @@ test('cluster nodes that have lost their nodes.conf are joined around the fulles
 });
 
 test('a replica that was connected to the end is preferred to a stale one with more keys', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', `${SERVER} --requirepass pw`);
   await project.service('stale', `${SERVER} --replicaof a 6379 --replica-read-only no`);
   await project.says('stale', 'MSET k 1 deleted 1', /OK/);
@@ -89,7 +90,7 @@ test('a replica that was connected to the end is preferred to a stale one with m
 });
 
 test('a replica follows its master to a new container, instead of becoming a second one', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const [command, folder] = [`${SERVER} --dir /conf --appendonly yes`, await project.config('')];
   await project.service('db-1', command, folder);
   await project.service('db-2', `${SERVER} --replicaof ${await project.ip('db-1')} 6379`);

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { createHash } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
-import { Project, SERVER } from './project';
+import { SERVER, UserProject } from '../../fixtures/user-project';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -10,13 +10,13 @@ const HASHED = `user default on #${createHash('sha256').update('hidden').digest(
 
 const MASTER = 'SENTINEL GET-MASTER-ADDR-BY-NAME main';
 
-async function sentinel(project: Project, name: string, ...lines: string[]): Promise<void> {
+async function sentinel(project: UserProject, name: string, ...lines: string[]): Promise<void> {
   const file = [`sentinel monitor main ${await project.ip('a')} 6379 1`, ...lines].join('\n');
   await project.service(name, 'redis-sentinel /conf/server.conf', await project.config(file));
 }
 
 test('a failover stops for a locked sentinel that cannot be placed, and works once its password is given', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   const file = await project.config(
     `port 5000\nsentinel monitor main ${await project.ip('a')} 6379 1\n${HASHED}`,
@@ -33,7 +33,7 @@ test('a failover stops for a locked sentinel that cannot be placed, and works on
 });
 
 test('a failover names a sentinel that is out of sight, and goes ahead once that has stopped', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   project.ignore.push(project.name('s'));
   await sentinel(project, 's');
@@ -46,7 +46,7 @@ test('a failover names a sentinel that is out of sight, and goes ahead once that
 });
 
 test('a sentinel that a majority tells, and replicas that are locked or stopped, prevent no failover', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   await project.service(
     'locked',
@@ -68,7 +68,7 @@ test('a sentinel that a majority tells, and replicas that are locked or stopped,
 });
 
 test('a master that only lacks our password is not replaced as if it were lost', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', 'redis-server /conf/server.conf', await project.config(HASHED));
   await project.service('b', `${SERVER} --replicaof a 6379 --masterauth hidden`);
   await project.says('b', 'INFO replication', /link_status:up/);
@@ -77,7 +77,7 @@ test('a master that only lacks our password is not replaced as if it were lost',
 });
 
 test('the password of a sentinel is found in the file that a script for several roles has made', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   const folder = await project.folder({
     watch: `port 5000\nrequirepass found\nsentinel monitor main ${await project.ip('a')} 6379 1`,
@@ -90,7 +90,7 @@ test('the password of a sentinel is found in the file that a script for several 
 });
 
 test('a sentinel that obeys but cannot save does not make a failover fail', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   const file = await project.file('s.conf', `sentinel monitor main ${await project.ip('a')} 6379 1`);
   await project.service('s', 'redis-sentinel /etc/s.conf', {
@@ -105,7 +105,7 @@ test('a sentinel that obeys but cannot save does not make a failover fail', asyn
 });
 
 test('the master of another project at the address of a former replica stays a topology of its own', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   await project.service('other', `${SERVER} --requirepass its-own`, { project: project.name('two') });
   await sentinel(project, 's', `sentinel known-replica main ${await project.ip('other')} 6379`);
@@ -115,7 +115,7 @@ test('the master of another project at the address of a former replica stays a t
 });
 
 test('services with a mistyped master stay with their siblings', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('master', SERVER);
   await project.service('replica-1', `${SERVER} --replicaof master 6379`);
   await project.service('replica-2', `${SERVER} --replicaof master.invalid 6379 --no-such-option 1`);

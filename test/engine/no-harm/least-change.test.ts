@@ -6,10 +6,10 @@ import { planRepairs } from '../../../src/app/plan-repairs';
 import { repairTopology } from '../../../src/app/repair';
 import { type Failure, failureSentence } from '../../../src/domain/failure';
 import { render } from '../../../src/domain/text';
-import { work } from '../create/fixture';
-import { Repairer } from '../repair/repairer';
+import { work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { SERVER, UserProject } from '../../fixtures/user-project';
 import { runPrinted } from '../repair/run-printed';
-import { Project, SERVER } from './project';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -26,7 +26,7 @@ const ADMIN = { user: 'admin', password: 'admin-pw' };
 
 /** @returns a function that reads the replica's file */
 async function start(
-  project: Project,
+  project: UserProject,
   master: string,
   replica: string,
   options = '',
@@ -38,7 +38,7 @@ async function start(
 }
 
 test('a replica that lacks only masteruser gets that one line, and connects after a restart too', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const before = '# mine\r\nreplicaof a 6379\r\nmasterauth sync-pw\r\n';
   const read = await start(project, USERS, before);
   await project.logIn('b', ADMIN);
@@ -49,7 +49,7 @@ test('a replica that lacks only masteruser gets that one line, and connects afte
 });
 
 test('the administrator is not put in place of a user whose password is unknown', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const before = 'replicaof a 6379\nmasteruser sync\nmasterauth typo\n';
   const read = await start(project, USERS, before);
   await project.logIn('b', ADMIN);
@@ -64,7 +64,7 @@ test('the administrator is not put in place of a user whose password is unknown'
 });
 
 test('a password that we were given connects the replica, but reaches no file, even at a failover', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const read = await start(project, `user default on ${hashed('given')} ~* &* +@all`, 'replicaof a 6379\n');
   await project.logIn('b', { password: 'given' });
   expect(await project.repair('b')).toMatch(/lasts only until the next restart, because the password/);
@@ -82,7 +82,7 @@ test.each([
   ['the configuration file cannot be written', WITH_FILE, ':ro'],
   ['a start script', ['sh', '-c', 'cp /conf/server.conf my.conf; exec redis-server my.conf'], ''],
 ])('plan and result say that a restart undoes a repair: %s', async (reason, command, mode) => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', WITH_FILE, await project.config('requirepass secret'));
   const { mount } = await project.config('replicaof a 6379\n');
   await project.service('b', command, { mount: mount + mode });
@@ -97,7 +97,7 @@ test.each([
 });
 
 test('a failover leaves a file alone that several nodes start with', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const file = await project.config('maxmemory 50mb\n');
   await project.service('a', WITH_FILE, file);
   await project.service('b', `${WITH_FILE} --replicaof a 6379`, file);
@@ -107,7 +107,7 @@ test('a failover leaves a file alone that several nodes start with', async () =>
 });
 
 test('a sentinel that has to monitor anew keeps its own login', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const users = `${USERS}user watch on ${hashed('watch-pw')} &* +@all -@write\n`;
   await project.service('master', WITH_FILE, await project.config(users));
   const file = await project.config(
@@ -121,7 +121,7 @@ test('a sentinel that has to monitor anew keeps its own login', async () => {
 });
 
 test('a sentinel gets a password that we were given if no other will do, and plan and result say that it stores it', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service(
     'master',
     WITH_FILE,
@@ -142,7 +142,7 @@ test('a sentinel gets a password that we were given if no other will do, and pla
 });
 
 test('for mere advice, a container is recreated only if the finding is named', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', `${SERVER} --dir /tmp --appendonly yes`);
   await project.says('a', 'SET k v', /OK/);
   const containerId = () => project.docker('inspect', '-f', '{{.Id}}', project.name('a'));
@@ -154,7 +154,7 @@ test('for mere advice, a container is recreated only if the finding is named', a
 });
 
 test('a repair that times out says what is in its way', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('master', `${SERVER} --protected-mode yes`);
   await project.service('b', `${SERVER} --replicaof master 6380`);
   const { id } = await project.look('b');
@@ -170,7 +170,7 @@ test('a repair that times out says what is in its way', async () => {
 });
 
 test('a password that was in no file goes into none', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', `${SERVER} --requirepass secret`);
   const file = await project.config('replicaof a 6379\n');
   await project.service('b', WITH_FILE, file);
@@ -180,7 +180,7 @@ test('a password that was in no file goes into none', async () => {
 });
 
 test('a wrong port is corrected without replacing the host name', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const read = await start(project, 'port 6380', 'replicaof a 6379\n');
   expect(await project.repair('b')).toContain('Saved in the configuration file');
   expect(await read()).toBe('replicaof a 6380\n');
@@ -190,7 +190,7 @@ test('a wrong port is corrected without replacing the host name', async () => {
 });
 
 test('what a sentinel has saved in a mounted folder is not left for the user to edit', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.service('a', WITH_FILE, await project.config('requirepass current'));
   const file = await project.config(
     `sentinel monitor main ${await project.ip('a')} 6379 1\nsentinel auth-pass main old`,

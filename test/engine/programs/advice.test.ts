@@ -1,13 +1,13 @@
 // Programs fail a drill, run the lines that its report advises, and pass the next one. Their own logs are the judge.
 import { expect, test } from 'vitest';
 import type { Spec } from '../../../src/domain/spec';
-import { quickFailover } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { quickFailover } from '../../fixtures/fixture';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { currentRedisPy } from './current-redis-py';
 import { drillWith, printComparison } from './drill-with-programs';
 import type { Recipe } from './own-log';
 
-const { create } = createTestbed();
+const { create } = topologiesPerTest();
 
 const LIBRARIES = ['ioredis', 'node-redis', 'redis-py'] as const;
 

@@ -11,13 +11,13 @@ import {
   connectionInfo,
   throughEndpoint,
 } from '../../../src/domain/connection-code/connection-info';
-import { topology } from '../../unit/domain/observed';
-import { cli, succeed } from '../cli/command-line';
-import { quickFailover } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { cli, succeed } from '../../fixtures/command-line';
+import { quickFailover } from '../../fixtures/fixture';
+import { topology } from '../../fixtures/offline/observed';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { currentRedisPy } from './current-redis-py';
 
-const { create } = createTestbed();
+const { create } = topologiesPerTest();
 
 const LIBRARIES = ['ioredis', 'node-redis', 'redis-py'] as const;
 

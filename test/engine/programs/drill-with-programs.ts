@@ -1,4 +1,4 @@
-import { start, succeed } from '../cli/command-line';
+import { start, succeed } from '../../fixtures/command-line';
 import { dataClient, type Recipe, startLogging, type Truth, type Variables } from './own-log';
 
 /** A program in the JSON of a drill. */

@@ -6,9 +6,8 @@ import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import { CLIENT_LIBRARIES } from '../../../src/domain/programs/client-libraries';
-import { cli } from '../cli/command-line';
-import { RELEASE } from '../core';
-import { quickFailover } from '../create/fixture';
+import { cli } from '../../fixtures/command-line';
+import { quickFailover } from '../../fixtures/fixture';
 import { currentRedisPy } from './current-redis-py';
 
 const SMALL = { image: 'redis:8.6', replicas: 1 };
@@ -168,7 +167,9 @@ while True:
     try: client.blpop('jobs', 1)
     except redis.RedisError: time.sleep(0.2)`;
 
-test('a redis-py worker hangs on a silent connection, unless it follows the advice', RELEASE, async () => {
+test('a redis-py worker hangs on a silent connection, unless it follows the advice', {
+  tags: ['release'],
+}, async () => {
   const python = await currentRedisPy();
   const drill = [
     '--endpoint',

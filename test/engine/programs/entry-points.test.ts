@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { Cluster } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
-import { cli, succeed } from '../cli/command-line';
-import { Scratch } from '../connection-code/client-programs';
+import { Scratch } from '../../fixtures/client-programs';
+import { cli, succeed } from '../../fixtures/command-line';
 import { commandOf, type Recipe, startLogging } from './own-log';
 
 const scratch = new Scratch();

@@ -6,10 +6,9 @@ import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import type { Address, TestTopology } from '../../../src/cli/library-types';
+import { COMMAND, cli } from '../../fixtures/command-line';
+import { quickFailover } from '../../fixtures/fixture';
 import { freePort } from '../../lab/free-port';
-import { COMMAND, cli } from '../cli/command-line';
-import { DOCKER } from '../core';
-import { quickFailover } from '../create/fixture';
 import { commandOf, dataClient, startLogging } from './own-log';
 
 const image = 'redis:8.6';
@@ -124,7 +123,7 @@ test('a frozen node is silent, a killed one refuses connections, and an added on
   );
 });
 
-test('a disconnected master is silent, also behind a published port', DOCKER, async () => {
+test('a disconnected master is silent, also behind a published port', { tags: ['docker'] }, async () => {
   await using redis = await startTopology({ image, shape: 'cluster', nodeTimeoutMs: 1000, forward: true });
   const client = (connectionName: string, more = {}) =>
     closing(new Cluster(redis.nodes, { redisOptions: { connectionName }, ...more }));

@@ -3,9 +3,8 @@
 import { join } from 'node:path';
 import { type ExpectStatic, test } from 'vitest';
 import { CLIENT_LIBRARIES } from '../../../src/domain/programs/client-libraries';
-import { cli } from '../cli/command-line';
-import { RELEASE } from '../core';
-import { quickFailover } from '../create/fixture';
+import { cli } from '../../fixtures/command-line';
+import { quickFailover } from '../../fixtures/fixture';
 import { currentRedisPy } from './current-redis-py';
 import type { Reported } from './drill-with-programs';
 import { glideModule, phpWithRedis, pythonWithCelery, sidekiqCommand } from './install-clients';
@@ -64,7 +63,7 @@ async function expectCured(expect: ExpectStatic, library: Library, how: readonly
   expect([after.code, after.programs], told).toMatchObject([0, [{ verdict: 'survived' }]]);
 }
 
-const LONG = { ...RELEASE, timeout: 300_000, concurrent: true };
+const LONG = { tags: ['release'], timeout: 300_000, concurrent: true };
 
 test.for<Library>(['node-redis', 'redis-py', 'phpredis', 'GLIDE'])(
   '%s leaves a silent connection',

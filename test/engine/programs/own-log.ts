@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { IOREDIS_REOPEN } from '../../../src/domain/programs/client-libraries';
-import { ensureStockClients, PYTHON } from '../connection-code/client-programs';
+import { ensureStockClients, PYTHON } from '../../fixtures/client-programs';
 
 export interface Recipe {
   /** Its client name. */

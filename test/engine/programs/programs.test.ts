@@ -1,4 +1,3 @@
-// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
@@ -14,58 +13,56 @@ import { Timelines } from '../../../src/monitor/timelines';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { ProgramObserver } from '../../../src/operations/observe-programs';
-import { cli } from '../cli/command-line';
-import { ensureStockClients } from '../connection-code/client-programs';
-import { CORE, describeRows, forRelease } from '../core';
-import { quickFailover, work } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
+import { ensureStockClients } from '../../fixtures/client-programs';
+import { cli } from '../../fixtures/command-line';
+import { quickFailover, work } from '../../fixtures/fixture';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { describeRows, forRelease } from '../../fixtures/variants';
 import { endPrograms, expectSameTimes, startPrograms } from './run-program';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 endPrograms();
 
-const ALL = { tags: ['all'], timeout: 180_000 };
+const ALL = { timeout: 180_000 };
 
 const named = (all: readonly ProgramImpact[] = [], name: string) => all.find((one) => one.name === name);
 
-test(
-  'after a failover, whoever asks the sentinels is served; a fixed address leads to a replica',
-  CORE,
-  async () => {
-    const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
-    const plan = planFailover(t, undefined);
-    if (plan.kind === 'cannot') throw new Error('no failover possible');
-    const programs = await startPrograms(t, 'ioredis', 'ioredis-fixed');
-    expect(
-      (
-        await connectedPrograms(
-          fixture.monitor,
-          t.nodes.filter(({ answer }) => answer.kind === 'data'),
-        )
+test('after a failover, whoever asks the sentinels is served; a fixed address leads to a replica', {
+  tags: ['prefer-docker'],
+}, async () => {
+  const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
+  const plan = planFailover(t, undefined);
+  if (plan.kind === 'cannot') throw new Error('no failover possible');
+  const programs = await startPrograms(t, 'ioredis', 'ioredis-fixed');
+  expect(
+    (
+      await connectedPrograms(
+        fixture.monitor,
+        t.nodes.filter(({ answer }) => answer.kind === 'data'),
       )
-        .map(({ name }) => name)
-        .sort(),
-    ).toEqual(['ioredis', 'ioredis-fixed']);
-    const observer = new ProgramObserver(fixture.monitor, t.id);
-    try {
-      await observer.start();
-      const at = Date.now();
-      await runFailover(fixture.monitor, t.id, plan.to.id, work());
-      // On a busy machine, programs pause by themselves, so it takes longer until a break is unusual.
-      const isGone = () => named(observer.since(at), 'ioredis-fixed')?.outcome === 'gone';
-      await expect.poll(isGone, { timeout: 30_000 }).toBe(true);
-      const impacts = observer.since(at);
-      expect(impacts.map(({ name }) => name)).toEqual(['ioredis-fixed', 'ioredis']);
-      expect(named(impacts, 'ioredis')?.outcome).not.toBe('gone');
-      expect(named(impacts, 'ioredis')?.node).toBe(plan.to.name);
-      expect(named(impacts, 'ioredis-fixed')).toMatchObject({ outcome: 'gone', ending: 'refused' });
-      expect(named(impacts, 'ioredis-fixed')?.refusals[0]?.code).toBe('READONLY');
-      for (const program of programs) expectSameTimes(program, named(impacts, program.name), at);
-    } finally {
-      observer.stop();
-    }
-  },
-);
+    )
+      .map(({ name }) => name)
+      .sort(),
+  ).toEqual(['ioredis', 'ioredis-fixed']);
+  const observer = new ProgramObserver(fixture.monitor, t.id);
+  try {
+    await observer.start();
+    const at = Date.now();
+    await runFailover(fixture.monitor, t.id, plan.to.id, work());
+    // On a busy machine, programs pause by themselves, so it takes longer until a break is unusual.
+    const isGone = () => named(observer.since(at), 'ioredis-fixed')?.outcome === 'gone';
+    await expect.poll(isGone, { timeout: 30_000 }).toBe(true);
+    const impacts = observer.since(at);
+    expect(impacts.map(({ name }) => name)).toEqual(['ioredis-fixed', 'ioredis']);
+    expect(named(impacts, 'ioredis')?.outcome).not.toBe('gone');
+    expect(named(impacts, 'ioredis')?.node).toBe(plan.to.name);
+    expect(named(impacts, 'ioredis-fixed')).toMatchObject({ outcome: 'gone', ending: 'refused' });
+    expect(named(impacts, 'ioredis-fixed')?.refusals[0]?.code).toBe('READONLY');
+    for (const program of programs) expectSameTimes(program, named(impacts, program.name), at);
+  } finally {
+    observer.stop();
+  }
+});
 
 test(
   'a watch ends with the next failure, and the timeline has what it meant for each program',

@@ -5,8 +5,8 @@ import { afterEach, expect } from 'vitest';
 import { connectionInfo } from '../../../src/domain/connection-code/connection-info';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import { PYTHON } from '../../fixtures/client-programs';
 import { requireContainerAddresses } from '../../lab/container-addresses';
-import { PYTHON } from '../connection-code/client-programs';
 
 /** A program of a user: a process of its own, with its own log of when it was served. */
 export class Program {

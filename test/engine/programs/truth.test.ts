@@ -1,13 +1,12 @@
 // Holds the report of a drill against what real programs have logged, and against the data.
 import { expect, test } from 'vitest';
+import { quickFailover } from '../../fixtures/fixture';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { requireContainerAddresses } from '../../lab/container-addresses';
-import { CORE, DOCKER } from '../core';
-import { quickFailover } from '../create/fixture';
-import { createTestbed } from '../data-safety/testbed';
 import { type Compared, drillWith, printComparison } from './drill-with-programs';
 import type { Recipe } from './own-log';
 
-const { create } = createTestbed();
+const { create } = topologiesPerTest();
 
 const PROGRAMS: readonly Recipe[] = [
   { name: 'ioredis', library: 'ioredis' },
@@ -57,7 +56,9 @@ function expectTruth(all: readonly Compared[]): void {
       .toBeGreaterThan(0);
 }
 
-test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', CORE, async () => {
+test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', {
+  tags: ['core'],
+}, async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
   const some = PROGRAMS.filter(({ name }) => name === 'ioredis' || name === 'script');
   const all = await drillWith(t.name, 'freeze', 3, [...some, CAREFUL]);
@@ -101,7 +102,7 @@ for (const [shape, fault, image] of [
 ] as const)
   test(
     `${shape}, ${fault}, ${image}: the report agrees with the logs of six programs`,
-    fault === 'disconnect' ? DOCKER : {},
+    fault === 'disconnect' ? { tags: ['docker'] } : {},
     async () => {
       const quick = shape === 'sentinel' ? quickFailover(2000) : { nodeTimeoutMs: 2000 };
       const t = await create(shape, image, { ...quick, clients: 'containers' });

@@ -4,8 +4,8 @@ import { readFile } from '../../../src/docker/files';
 import { editFile } from '../../../src/docker/start-server';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { rebuildTopology } from '../../../src/operations/rebuild/rebuild-topology';
-import { AppFixture } from '../create/app-fixture';
-import { node, work } from '../create/fixture';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { node, work } from '../../fixtures/fixture';
 
 const fixture = new AppFixture();
 

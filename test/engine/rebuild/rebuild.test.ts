@@ -19,10 +19,9 @@ import { createTopology } from '../../../src/operations/create/create-topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeByLabel } from '../../../src/operations/remove-topology';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { uniqueName } from '../../lab/run-record';
-import { CORE } from '../core';
-import { AppFixture } from '../create/app-fixture';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
 
 const fixture = new AppFixture();
 
@@ -195,22 +194,20 @@ test('a master that was replaced while it had no container comes back as a repli
   expect(await keys(t.id)).toBe(2 * KEYS);
 });
 
-test(
-  'if all containers are gone, a master that died before it saved does not wipe its replica',
-  CORE,
-  async () => {
-    const t = await create('replication', { persistence: 'rdb', replicas: 1 });
-    // The new master's snapshot is then from the history of the old one.
-    await runFailover(fixture.monitor, t.id, fixture.master(t.id).id, work());
-    await write(t.id, 'later');
-    const master = fixture.master(t.id);
-    await kill(master);
-    await stopNodes(fixture.monitor, [node(t, (n) => n.id !== master.id).id], work());
-    await pruneContainers(t.id);
-    await up(t);
-    expect(await keys(t.id)).toBe(2 * KEYS);
-  },
-);
+test('if all containers are gone, a master that died before it saved does not wipe its replica', {
+  tags: ['core'],
+}, async () => {
+  const t = await create('replication', { persistence: 'rdb', replicas: 1 });
+  // The new master's snapshot is then from the history of the old one.
+  await runFailover(fixture.monitor, t.id, fixture.master(t.id).id, work());
+  await write(t.id, 'later');
+  const master = fixture.master(t.id);
+  await kill(master);
+  await stopNodes(fixture.monitor, [node(t, (n) => n.id !== master.id).id], work());
+  await pruneContainers(t.id);
+  await up(t);
+  expect(await keys(t.id)).toBe(2 * KEYS);
+});
 
 test('without persistence, keys that were deleted do not come back', async () => {
   const t = await create('replication', { persistence: 'none', replicas: 0 });

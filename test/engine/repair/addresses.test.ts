@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { silentLog } from '../../../src/domain/log';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { ByHand, ports } from '../discovery/by-hand';
-import { Watch } from '../findings/watch';
-import { Repairer } from './repairer';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { Watch } from '../../fixtures/findings-watch';
+import { Repairer } from '../../fixtures/repairer';
 
 /** A cluster that somebody made by hand, whose addresses the engine chose. */
 const hand = new ByHand();

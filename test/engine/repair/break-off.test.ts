@@ -2,12 +2,12 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import type { RepairPlan } from '../../../src/domain/repair/repair-plan';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { work } from '../create/fixture';
-import { agreed } from './repairer';
-import { Testbed } from './testbed';
+import { work } from '../../fixtures/fixture';
+import { agreed } from '../../fixtures/repairer';
+import { BrokenCluster } from './broken-cluster';
 
 /** Repairs of a cluster that the user breaks off: nothing is lost, and the same repair goes on where it ended. */
-const testbed = new Testbed();
+const testbed = new BrokenCluster();
 beforeAll(() => testbed.build('redis:7.0', { replicasPerMaster: 1 }), 90_000);
 afterEach(() => testbed.allKeysAreThere());
 afterAll(() => testbed.dispose(), 60_000);

@@ -1,7 +1,7 @@
 // What the user chose for a topology of ours is no fault.
 import { afterAll, expect, test } from 'vitest';
-import { succeed } from '../cli/command-line';
-import { Fixture, node } from '../create/fixture';
+import { succeed } from '../../fixtures/command-line';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -10,9 +10,8 @@ import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src
 import { SERVER_GID, SERVER_UID } from '../../../src/operations/create/inspect-image';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { DOCKER_CORE } from '../core';
-import { Fixture, work } from '../create/fixture';
-import { agreed, Repairer } from './repairer';
+import { Fixture, work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
 
 /** One cluster, broken in one way after another by plain commands and mended after each. */
 const fixture = new Fixture();
@@ -69,7 +68,9 @@ const well = (topologyId = id) =>
     ),
   );
 
-test('slots that nobody serves go back to the one that holds their keys', DOCKER_CORE, async () => {
+test('slots that nobody serves go back to the one that holds their keys', {
+  tags: ['core', 'prefer-docker'],
+}, async () => {
   const key = 'orphan';
   const owner = ownerOf(keySlot(key));
   await say(owner, 'SET', key, 'kept');

@@ -5,8 +5,8 @@ import { planRepairs } from '../../../src/app/plan-repairs';
 import { putTogether } from '../../../src/app/put-together';
 import { type RepairResult, repairTopology } from '../../../src/app/repair';
 import { render } from '../../../src/domain/text';
-import { work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
 
 const TIMEOUT_MS = 180_000;
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { planPossibleDrill } from '../../../src/operations/drill/run-drill';
 import { deletedByStopping, restartNodes } from '../../../src/operations/lifecycle';
-import { work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
-import { Repairer } from './repairer';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
 
 /** Containers that cannot be replaced or restarted without losing data. */
 const IMAGE = 'valkey/valkey:8.1';

@@ -4,10 +4,10 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { cut, restoreWire } from '../findings/wires';
-import { Testbed } from './testbed';
+import { BrokenCluster } from './broken-cluster';
 
 /** Who belongs to a cluster, follows whom and claims what: broken in one way after another, found, and mended. */
-const testbed = new Testbed();
+const testbed = new BrokenCluster();
 beforeAll(() => testbed.build('valkey/valkey:8.1', { replicasPerMaster: 2, nodeTimeoutMs: 2000 }), 90_000);
 afterEach(() => testbed.allKeysAreThere());
 afterAll(() => testbed.dispose(), 60_000);

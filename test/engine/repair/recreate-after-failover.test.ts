@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import * as containers from '../../../src/docker/replace-container';
-import { ByHand } from '../discovery/by-hand';
-import { Repairer } from './repairer';
+import { ByHand } from '../../fixtures/by-hand';
+import { Repairer } from '../../fixtures/repairer';
 
 /** Servers without configuration files, whose commands still have the roles from before a failover from a to b. */
 const IMAGE = 'valkey/valkey:8.1';

@@ -4,9 +4,9 @@ import type { EngineEvent } from '../../../src/docker/events';
 import { Cancelled } from '../../../src/domain/failure';
 import type { RepairPlan } from '../../../src/domain/repair/repair-plan';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
-import { agreed, Repairer } from './repairer';
+import { ByHand } from '../../fixtures/by-hand';
+import { work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
 
 /**
  * The user cancels while a node's container is made anew. It is a replica without a file, whose volume is its

@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { startNodes } from '../../../src/operations/lifecycle';
-import { Fixture, work } from '../create/fixture';
-import { docker } from '../findings/docker';
-import { Repairer } from './repairer';
+import { docker } from '../../fixtures/docker-command';
+import { Fixture, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
 
 /** The window dies while a node's container is made anew: its data is still there, and the repair can be done again. */
 const fixture = new Fixture();

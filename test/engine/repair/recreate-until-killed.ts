@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { silentLog } from '../../../src/domain/log';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { Repairer } from './repairer';
+import { Repairer } from '../../fixtures/repairer';
 
 /**
  * A window that crashes: recreates the container of a node until the test kills it. Arguments: topology id and node id.

@@ -1,8 +1,8 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
-import { ByHand, ports } from '../discovery/by-hand';
-import { Repairer } from './repairer';
+import { ByHand, ports } from '../../fixtures/by-hand';
+import { Repairer } from '../../fixtures/repairer';
 
 /** Containers that somebody made by hand, made anew with the same data. Their image asks for no volume. */
 const IMAGE = 'valkey/valkey:8.1';

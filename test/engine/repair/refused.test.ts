@@ -8,12 +8,12 @@ import { repairTopology } from '../../../src/app/repair';
 import { findingLines } from '../../../src/cli/finding-lines';
 import { render } from '../../../src/domain/text';
 import { newAuthority } from '../../../src/operations/tls/authority';
-import { work } from '../create/fixture';
-import { Project } from '../no-harm/project';
+import { work } from '../../fixtures/fixture';
+import { UserProject } from '../../fixtures/user-project';
 import { runPrinted } from './run-printed';
 
 test('the commands for a second master work as printed, with a user, a password, client certificates and only valkey-cli', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   const password = 'never$in-sight';
   const authority = newAuthority({ id: '12345678', name: 'theirs' }, Date.now());
   const { certificate, key } = authority.issue({
@@ -73,7 +73,7 @@ repl-diskless-sync-delay 0\nuser default off\nuser boss on >${password} ~* &* +@
 });
 
 test('a master that the sentinels have replaced follows the new one only if the loss is accepted, after a backup', async () => {
-  const project = await Project.create();
+  const project = await UserProject.create();
   await project.pair();
   await project.look('b');
   // The sentinel starts afterwards, so it never finds this server.

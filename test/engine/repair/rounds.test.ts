@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
-import { succeed } from '../cli/command-line';
-import { Fixture } from '../create/fixture';
+import { succeed } from '../../fixtures/command-line';
+import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

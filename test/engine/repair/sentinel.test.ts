@@ -4,8 +4,8 @@ import type { Repair } from '../../../src/domain/repair/repair';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { observedRole } from '../../../src/domain/topology';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { Fixture, node, work } from '../create/fixture';
-import { agreed, Repairer } from './repairer';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
 
 /** One Sentinel deployment with a password, broken in one way after another and mended after each. */
 const PASSWORD = 'a b"c';

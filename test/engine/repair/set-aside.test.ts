@@ -7,8 +7,8 @@ import * as containers from '../../../src/docker/containers';
 import * as files from '../../../src/docker/files';
 import { LockLost } from '../../../src/domain/operation-context';
 import { render, text } from '../../../src/domain/text';
-import { ByHand } from '../discovery/by-hand';
-import { Repairer } from './repairer';
+import { ByHand } from '../../fixtures/by-hand';
+import { Repairer } from '../../fixtures/repairer';
 
 /** A master and a replica with their data in their containers, and a repair that ends as if its process were killed. */
 const IMAGE = 'valkey/valkey:8.1';

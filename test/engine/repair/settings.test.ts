@@ -1,11 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { DOCKER } from '../core';
-import { Fixture } from '../create/fixture';
-import { docker } from '../findings/docker';
-import { Watch } from '../findings/watch';
-import { Repairer } from './repairer';
+import { docker } from '../../fixtures/docker-command';
+import { Watch } from '../../fixtures/findings-watch';
+import { Fixture } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
 
 /** A replication whose settings or networks do not suit it: found, mended by the finding's own repair, and gone. */
 const fixture = new Fixture();
@@ -83,7 +82,7 @@ test('repeated full synchronizations end with larger output buffers', async () =
 }, 120_000);
 
 test('a replica that is in no network of its master joins it, without being restarted', {
-  ...DOCKER,
+  tags: ['docker'],
   timeout: 120_000,
 }, async () => {
   const { networkName = '', name } = containerOf(two);

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
 import { runRepair } from '../../../src/operations/repair/run-repair';
-import { onServers } from '../core';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
-import { headOf } from '../data-safety/shards';
-import { agreed, Repairer } from './repairer';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { agreed, Repairer } from '../../fixtures/repairer';
+import { headOf } from '../../fixtures/shards';
+import { onServers } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const repairer = new Repairer(fixture.monitor);

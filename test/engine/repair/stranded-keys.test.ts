@@ -5,12 +5,12 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { masterOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { askStrandedKeys } from '../../../src/redis/query-stranded-keys';
-import { cli, succeed } from '../cli/command-line';
-import { onEveryServer } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
-import { master, masters, plant } from '../migration/testbed';
-import { Repairer } from './repairer';
+import { cli, succeed } from '../../fixtures/command-line';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
+import { master, masters, plant } from '../../fixtures/slot-moves';
+import { onEveryServer } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const repairer = new Repairer(fixture.monitor);

@@ -7,7 +7,7 @@ import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { repairText } from '../../../src/domain/repair/repair';
 import { render } from '../../../src/domain/text';
 import { stopNodes } from '../../../src/operations/lifecycle';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

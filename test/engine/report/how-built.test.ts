@@ -14,8 +14,8 @@ import { findNodeByName, masterOf, ownSlots } from '../../../src/domain/topology
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { forRelease, testRows } from '../core';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'test', '0');

@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stopContainer } from '../../../src/docker/containers';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import { cli, succeed } from '../cli/command-line';
-import { CORE } from '../core';
-import { Fixture, node } from '../create/fixture';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const folder = mkdtempSync(join(tmpdir(), 'report-'));
@@ -29,43 +28,41 @@ afterAll(async () => {
 const sectionOf = (report: string, title: string): string =>
   report.split(/^## /m).find((section) => section.startsWith(title)) ?? '';
 
-test(
-  'a report has the nodes, their configuration, their replies, and the failover of an earlier command',
-  CORE,
-  async () => {
-    const old = node(topology, (n) => n.intended === 'master');
-    const heir = node(topology, (n) => n.intended === 'replica');
-    await succeed('failover', topology.name);
-    await fixture.run(heir, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
-    const file = join(folder, 'report.md');
-    await succeed('report', topology.name, '--output', file);
-    const report = readFileSync(file, 'utf8');
+test('a report has the nodes, their configuration, their replies, and the failover of an earlier command', {
+  tags: ['core'],
+}, async () => {
+  const old = node(topology, (n) => n.intended === 'master');
+  const heir = node(topology, (n) => n.intended === 'replica');
+  await succeed('failover', topology.name);
+  await fixture.run(heir, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
+  const file = join(folder, 'report.md');
+  await succeed('report', topology.name, '--output', file);
+  const report = readFileSync(file, 'utf8');
 
-    for (const { port, container } of topology.nodes)
-      expect(sectionOf(report, 'Nodes')).toContain(
-        [`${container?.ip}:${port}`, `127.0.0.1:${port}`, container?.name, container?.id.slice(0, 12)].join(
-          '` | `',
-        ),
-      );
-    expect(report).toContain(`| \`${heir.name}\` | master`);
-    const configuration = sectionOf(report, 'Configuration');
-    expect(configuration).toContain(`sentinel monitor ${topology.name} ${heir.container?.ip} ${heir.port} 2`);
-    expect(configuration).toContain('maxmemory-policy volatile-ttl');
-    expect(configuration).toContain('`requirepass •••` | The password that clients must send.');
-    expect(report).not.toContain(password);
-
-    const verification = sectionOf(report, 'Verification');
-    const [replicationId] =
-      /master_replid:\w+/.exec(String(await fixture.run(old, 'INFO', 'replication'))) ?? [];
-    expect(verification).toContain(replicationId);
-    expect(verification).toMatch(
-      new RegExp(`${heir.name}> SET (\\S+) (\\S+) EX 60\\s+OK\\s+${old.name}> GET \\1\\s+\\2`),
+  for (const { port, container } of topology.nodes)
+    expect(sectionOf(report, 'Nodes')).toContain(
+      [`${container?.ip}:${port}`, `127.0.0.1:${port}`, container?.name, container?.id.slice(0, 12)].join(
+        '` | `',
+      ),
     );
-    expect(sectionOf(report, 'Failovers')).toContain(`${heir.name} is now master`);
-    expect(sectionOf(report, 'Failovers').match(/^\| \+[\d.]+ s /gm)?.length).toBeGreaterThan(2);
-    expect(sectionOf(report, 'Latest events')).toContain('+switch-master');
-  },
-);
+  expect(report).toContain(`| \`${heir.name}\` | master`);
+  const configuration = sectionOf(report, 'Configuration');
+  expect(configuration).toContain(`sentinel monitor ${topology.name} ${heir.container?.ip} ${heir.port} 2`);
+  expect(configuration).toContain('maxmemory-policy volatile-ttl');
+  expect(configuration).toContain('`requirepass •••` | The password that clients must send.');
+  expect(report).not.toContain(password);
+
+  const verification = sectionOf(report, 'Verification');
+  const [replicationId] =
+    /master_replid:\w+/.exec(String(await fixture.run(old, 'INFO', 'replication'))) ?? [];
+  expect(verification).toContain(replicationId);
+  expect(verification).toMatch(
+    new RegExp(`${heir.name}> SET (\\S+) (\\S+) EX 60\\s+OK\\s+${old.name}> GET \\1\\s+\\2`),
+  );
+  expect(sectionOf(report, 'Failovers')).toContain(`${heir.name} is now master`);
+  expect(sectionOf(report, 'Failovers').match(/^\| \+[\d.]+ s /gm)?.length).toBeGreaterThan(2);
+  expect(sectionOf(report, 'Latest events')).toContain('+switch-master');
+});
 
 test('the commands have the sentinels’ current settings, also those that are back at the default', async () => {
   for (const sentinel of topology.nodes.filter((n) => n.intended === 'sentinel'))

@@ -4,11 +4,10 @@ import type { NodeChange } from '../../../src/domain/restart/restart-plan';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { checkRestart } from '../../../src/operations/restart/check-restart';
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
-import { dataPorts } from '../../oracle/round-trip';
-import { readData } from '../../oracle/servers';
-import { CORE } from '../core';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
-import { backupsOf, containersOf, isMaster, keepingData, withTopology } from './checked-data';
+import { backupsOf, containersOf, isMaster, keepingData, withTopology } from '../../fixtures/checked-data';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { dataPorts } from '../../fixtures/generated-data/round-trip';
+import { readData } from '../../fixtures/generated-data/servers';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
@@ -83,7 +82,7 @@ test('changes startup settings once, keeps those that were set live, and takes t
   ),
 );
 
-test('restores a node that does not start although the trial passed', { ...CORE, ...LONG }, () =>
+test('restores a node that does not start although the trial passed', { tags: ['core'], ...LONG }, () =>
   withTopology(fixture, 'replication', { replicas: 0, persistence: 'none' }, (topology) =>
     keepingData(fixture, topology, async () => {
       const passed = { wayBack: undefined, notes: [], settings: {} };

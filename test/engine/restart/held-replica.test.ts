@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { containerOf } from '../../../src/domain/topology';
-import { ApplyFixture, only } from '../apply/apply-fixture';
-import { work } from '../create/fixture';
+import { ApplyFixture, only } from '../../fixtures/apply-fixture';
+import { work } from '../../fixtures/fixture';
 
 const fixture = new ApplyFixture();
 

@@ -6,8 +6,8 @@ import { listBackups } from '../../../src/docker/volumes';
 import { Cancelled } from '../../../src/domain/failure';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
-import { Fixture, work } from '../create/fixture';
-import { backupsOf, containersOf, keepingData, versions, withTopology } from './checked-data';
+import { backupsOf, containersOf, keepingData, versions, withTopology } from '../../fixtures/checked-data';
+import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);

@@ -1,6 +1,6 @@
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
 import { NodeConnection } from '../../../src/redis/connection';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
 
 /**
  * A rolling restart that kills its own process. Arguments: the topology's id, the change as JSON, and patterns. It dies

@@ -4,10 +4,10 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { restartNodes } from '../../../src/operations/lifecycle';
 import { checkRestart } from '../../../src/operations/restart/check-restart';
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
-import { forRelease, SLOW_CORE, testRows } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { containersOf, isMaster, keepingData, versions, withTopology } from '../../fixtures/checked-data';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { refused } from '../users/as-user';
-import { containersOf, isMaster, keepingData, versions, withTopology } from './checked-data';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
@@ -51,8 +51,10 @@ function upgrade(
   });
 }
 
-test('upgrades Sentinel with clients on the host from Redis 7.0 to 8', { ...SLOW_CORE, timeout }, () =>
-  upgrade('sentinel', 'redis 8', { clients: 'host', replicas: 1 }, 1),
+test(
+  'upgrades Sentinel with clients on the host from Redis 7.0 to 8',
+  { tags: ['prefer-docker'], timeout },
+  () => upgrade('sentinel', 'redis 8', { clients: 'host', replicas: 1 }, 1),
 );
 
 testRows<Parameters<typeof upgrade>>([

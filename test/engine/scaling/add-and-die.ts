@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { expireWork } from '../expire-work';
+import { expireWork } from '../../fixtures/expire-work';
 
 /** Adds a shard in a separate process and kills that process at the given step. */
 export async function addAndDie(topologyId: string, atStep: string): Promise<void> {

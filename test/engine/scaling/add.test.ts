@@ -1,4 +1,3 @@
-// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { describeShape } from '../../../src/domain/describe';
 import { type AdditionRequest, additionObstacle } from '../../../src/domain/scaling/plan-addition';
@@ -8,8 +7,8 @@ import { topologyHealth } from '../../../src/domain/topology-health';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { CORE, onServers } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { onServers } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -29,7 +28,9 @@ async function demand(id: string, shape: string): Promise<void> {
 }
 
 onServers('redis:8.0', (image) => {
-  test('cluster: a shard and a replica are added, with the functions of the others', CORE, async () => {
+  test('cluster: a shard and a replica are added, with the functions of the others', {
+    tags: ['prefer-docker'],
+  }, async () => {
     const t = await fixture.create(await fixture.spec('cluster', image));
     const code = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
     const [old] = t.nodes;

@@ -19,7 +19,7 @@ import {
 } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 import { addAndDie } from './add-and-die';
 
 const fixture = new Fixture();

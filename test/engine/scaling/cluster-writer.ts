@@ -3,7 +3,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { observedRole, ownSlots } from '../../../src/domain/topology';
 import { clientFor } from '../../bench/failover/clients';
 import { Writer } from '../../bench/failover/writer';
-import type { Fixture } from '../create/fixture';
+import type { Fixture } from '../../fixtures/fixture';
 
 export interface Kept {
   /** Writes that were acknowledged during the action. */

@@ -10,9 +10,9 @@ import { Migrations } from '../../../src/operations/migration/running-migrations
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
-import { forRelease, testRows } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { fillSlot } from '../failover/fill-slot';
+import { fillSlot } from '../../fixtures/fill-slot';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

@@ -14,10 +14,10 @@ import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { fill } from '../../bench/reshard/slot-data';
-import { CORE, onEveryServer } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { harm, UNHARMED } from '../migration/testbed';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { harm, UNHARMED } from '../../fixtures/slot-moves';
+import { onEveryServer } from '../../fixtures/variants';
 import { whileWriting } from './cluster-writer';
 
 const fixture = new Fixture();
@@ -81,7 +81,9 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
-  test('sentinel: a replica, the master and a sentinel go, and all agree each time', CORE, async () => {
+  test('sentinel: a replica, the master and a sentinel go, and all agree each time', {
+    tags: ['core'],
+  }, async () => {
     const t = await fixture.create(await fixture.spec('sentinel', image, { replicas: 3, auth: 'password' }), {
       password: 'p w"1',
     });

@@ -1,11 +1,11 @@
 // @module-tag release
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Fixture } from '../../fixtures/fixture';
 import { ensureImages } from '../../lab/images';
-import { Client } from '../../search/states/client';
+import { StateClient } from '../../search/states/client';
 import { planState, STATE_IMAGES } from '../../search/states/plan-state';
 import { Servers } from '../../search/states/servers';
 import { runState } from '../../search/states/state-round';
-import { Fixture } from '../create/fixture';
 
 const SEEDS = Array.from({ length: 10 }, (_, i) => i + 1);
 
@@ -17,7 +17,7 @@ test.for(['replication', 'sentinel', 'cluster'] as const)(
     const fixture = new Fixture();
     const spec = await fixture.spec(shape, 'redis:8.0', shape === 'replication' ? {} : { clients: 'host' });
     const servers = new Servers(spec, undefined, () => {});
-    const client = new Client(spec, undefined, servers);
+    const client = new StateClient(spec, undefined, servers);
     onTestFinished(async () => {
       await client.close();
       servers.close();

@@ -13,7 +13,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { topologyFile } from '../../../src/domain/topology-file';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { type Fixture, work } from '../create/fixture';
+import { type Fixture, work } from '../../fixtures/fixture';
 
 /**
  * What the engine reveals of a topology: its containers with their logs and processes, its volumes and its networks.

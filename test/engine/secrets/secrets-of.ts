@@ -4,7 +4,7 @@ import { DATA_DIR } from '../../../src/domain/create/plan-topology';
 import { CA_KEY, TLS_FOLDER } from '../../../src/domain/create/tls';
 import type { Secrets } from '../../../src/domain/secrets';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import type { Fixture } from '../create/fixture';
+import type { Fixture } from '../../fixtures/fixture';
 
 /**
  * Every secret of a topology: passwords, their hashes as servers store them, and the lines of private keys. Keys are

@@ -17,16 +17,16 @@ import { Migrations } from '../../../src/operations/migration/running-migrations
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { PageFeed } from '../../../src/ui/panel/page-feed';
-import { forRelease, onRows } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { firstSlots, master, moveOf } from '../migration/testbed';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { documents, givenAway, processes, toldByEngine } from './emitted';
 import { secretsOf } from './secrets-of';
 
 // The editor is not there; what is told in its language is told in English.
 // Files share their modules, but not what the editor has shown.
 vi.hoisted(() => vi.resetModules());
-vi.mock('vscode', () => import('../../unit/fake-vscode'));
+vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
 
 const logged: string[] = [];
 const keep = (message: string) => logged.push(message);
@@ -105,14 +105,12 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
 
 const with32 = () => randomBytes(24).toString('base64url');
 
-onRows<[Shape, string, Partial<Spec>, string | undefined]>(
+testRows<[Shape, string, Partial<Spec>, string | undefined]>([
+  ['replication', 'redis:7.0', { auth: 'password' }, with32()],
+  ['sentinel', 'redis:8.0', { auth: 'users', tls: true }, undefined],
+  forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }, undefined]),
+])(
   'no secret of a %s topology of %s with %o is anywhere in what we emit in its life',
-  [
-    ['replication', 'redis:7.0', { auth: 'password' }, with32()],
-    ['sentinel', 'redis:8.0', { auth: 'users', tls: true }, undefined],
-    forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }, undefined]),
-  ],
-  180_000,
   async (shape, image, guards, password) => {
     const steps = work();
     const begun = logged.length;
@@ -153,6 +151,7 @@ onRows<[Shape, string, Partial<Spec>, string | undefined]>(
     await assertDetectsLeak(id, secrets, found);
     await removeTopology(fixture.monitor, id, work());
   },
+  180_000,
 );
 
 /** The files that hold secrets are their server's alone. */

@@ -1,5 +1,4 @@
 import { describe } from 'vitest';
-import { CORE } from '../core';
 import { checkState } from './check-state';
 
-describe('only volumes left', CORE, () => checkState('only volumes left'));
+describe('only volumes left', { tags: ['core'] }, () => checkState('only volumes left'));

@@ -11,10 +11,10 @@ import type { Shape, Spec } from '../../../src/domain/spec';
 import { ofName } from '../../../src/monitor/known-topologies';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { removeByLabel } from '../../../src/operations/remove-topology';
+import { ByHand } from '../../fixtures/by-hand';
+import { Fixture, pollTopology } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
 import { uniqueName } from '../../lab/run-record';
-import { Fixture, pollTopology } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
 import { mustRun } from './in-process';
 import { IMAGE, keysNamed, Subject } from './subject';
 

@@ -8,8 +8,8 @@ import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Timelines } from '../../../src/monitor/timelines';
 import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { onServers } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { onServers } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());

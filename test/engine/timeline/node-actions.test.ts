@@ -5,35 +5,31 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
-import { CORE } from '../core';
-import { Fixture, node, work } from '../create/fixture';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'shop', '1.1.0');
 afterAll(() => fixture.dispose());
 
-test(
-  'what happened to one topology is not in the timeline of another that was started with it',
-  CORE,
-  async () => {
-    const create = async () =>
-      fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
-    const role = (t: TopologySnapshot, wanted: string) => node(t, (n) => observedRole(n) === wanted);
-    const [split, sound] = [await create(), await create()];
-    const [old, replica] = [role(split, 'master'), role(sound, 'replica')];
-    await killNodes(fixture.monitor, [old.id, replica.id], work());
-    await fixture.run(role(split, 'replica'), 'REPLICAOF', 'NO', 'ONE');
-    const chosen = [
-      { node: old, topology: split },
-      { node: replica, topology: sound },
-    ];
-    expect(await actOnNodes(app, 'start', chosen, work())).toHaveLength(1);
-    const told = ({ id }: TopologySnapshot) =>
-      app.timeline.latest(id, 20).flatMap(({ what, severity }) => {
-        const entry = render(what);
-        return entry.startsWith('Started') ? [[severity, entry]] : [];
-      });
-    expect(told(split)).toEqual([['warning', expect.stringContaining('is now a second master')]]);
-    expect(told(sound)).toEqual([['info', `Started ${replica.name}`]]);
-  },
-);
+test('what happened to one topology is not in the timeline of another that was started with it', {
+  tags: ['core'],
+}, async () => {
+  const create = async () => fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
+  const role = (t: TopologySnapshot, wanted: string) => node(t, (n) => observedRole(n) === wanted);
+  const [split, sound] = [await create(), await create()];
+  const [old, replica] = [role(split, 'master'), role(sound, 'replica')];
+  await killNodes(fixture.monitor, [old.id, replica.id], work());
+  await fixture.run(role(split, 'replica'), 'REPLICAOF', 'NO', 'ONE');
+  const chosen = [
+    { node: old, topology: split },
+    { node: replica, topology: sound },
+  ];
+  expect(await actOnNodes(app, 'start', chosen, work())).toHaveLength(1);
+  const told = ({ id }: TopologySnapshot) =>
+    app.timeline.latest(id, 20).flatMap(({ what, severity }) => {
+      const entry = render(what);
+      return entry.startsWith('Started') ? [[severity, entry]] : [];
+    });
+  expect(told(split)).toEqual([['warning', expect.stringContaining('is now a second master')]]);
+  expect(told(sound)).toEqual([['info', `Started ${replica.name}`]]);
+});

@@ -1,4 +1,3 @@
-// @module-tag slow
 import { afterAll, afterEach, expect, test } from 'vitest';
 import { applicationOn, type ClosableApplication } from '../../../src/app/application';
 import { planPossibleDrill, runDrill } from '../../../src/app/drill';
@@ -12,9 +11,8 @@ import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { CORE } from '../core';
-import { EngineRelay } from '../create/engine-relay';
-import { Fixture, node, quickFailover, work } from '../create/fixture';
+import { EngineRelay } from '../../fixtures/engine-relay';
+import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const windows = new Set<ClosableApplication>();
@@ -51,7 +49,9 @@ const volumesOf = async ({ id }: TopologySnapshot): Promise<string[]> =>
 const say = (app: ClosableApplication | undefined, { id }: TopologySnapshot, what: Text): void =>
   app?.timeline.note(id, { severity: 'info', what, nodes: [] });
 
-test('what windows write at the same time is kept, in one volume after the next change', CORE, async () => {
+test('what windows write at the same time is kept, in one volume after the next change', {
+  tags: ['prefer-docker'],
+}, async () => {
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const apps = [await openWindow(topology.id), await openWindow(topology.id), await openWindow(topology.id)];
   const said: string[] = [];

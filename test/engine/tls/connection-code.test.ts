@@ -2,9 +2,9 @@ import { test } from 'vitest';
 import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../../src/domain/connection-code/connection-info';
 import type { Shape } from '../../../src/domain/spec';
 import { removeTopology } from '../../../src/operations/remove-topology';
+import { work } from '../../fixtures/fixture';
 import { clientFixture } from '../connection-code/client-fixture';
 import { AWKWARD, runCopiedCode } from '../connection-code/copied-code';
-import { work } from '../create/fixture';
 
 const clients = clientFixture();
 const { fixture, scratch } = clients;

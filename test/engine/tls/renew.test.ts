@@ -5,8 +5,8 @@ import { putFiles, readFile } from '../../../src/docker/files';
 import { tlsFiles } from '../../../src/domain/create/tls';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { authority } from '../../../src/operations/tls/authority';
-import { Fixture } from '../create/fixture';
-import { Repairer } from '../repair/repairer';
+import { Fixture } from '../../fixtures/fixture';
+import { Repairer } from '../../fixtures/repairer';
 
 const fixture = new Fixture();
 const repairer = new Repairer(fixture.monitor);

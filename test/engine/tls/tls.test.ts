@@ -15,13 +15,13 @@ import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { newAuthority } from '../../../src/operations/tls/authority';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { NodeConnection } from '../../../src/redis/connection';
-import { fill } from '../../bench/reshard/slot-data';
+import { runProgram } from '../../fixtures/client-programs';
+import { FAILOVER_TIMEOUT_MS, Fixture, node, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { firstSlots, harm, master, moveOf, UNHARMED } from '../../fixtures/slot-moves';
+import { onServers } from '../../fixtures/variants';
 import { run, tryRun } from '../../lab/run';
 import { clientFixture } from '../connection-code/client-fixture';
-import { runProgram } from '../connection-code/client-programs';
-import { CORE, onServers } from '../core';
-import { FAILOVER_TIMEOUT_MS, Fixture, node, work } from '../create/fixture';
-import { firstSlots, harm, master, moveOf, UNHARMED } from '../migration/testbed';
 
 const { fixture, scratch } = clientFixture();
 // As a user may choose it: without quotes, which Valkey 8.1 rewrites unescaped and cannot read again.
@@ -97,7 +97,7 @@ onServers('valkey/valkey:9.1', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   }, 120_000);
 
-  test('replication: nobody gets in without TLS', CORE, async () => {
+  test('replication: nobody gets in without TLS', { tags: ['core'] }, async () => {
     const t = await fixture.create(
       await fixture.spec('replication', image, { auth: 'password', tls: true }),
       {

@@ -16,10 +16,9 @@ import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { ownConnection } from '../../../src/operations/node-handle';
 import { readMemory } from '../../../src/operations/read-memory';
 import { removeTopology } from '../../../src/operations/remove-topology';
-import { cli, type Started, start, succeed } from '../cli/command-line';
-import { CORE, DOCKER } from '../core';
-import { Fixture, node, work } from '../create/fixture';
-import { ByHand } from '../discovery/by-hand';
+import { ByHand } from '../../fixtures/by-hand';
+import { cli, type Started, start, succeed } from '../../fixtures/command-line';
+import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'test', '0');
@@ -100,7 +99,9 @@ describe('replication', () => {
 
   test('unused, it has no clients and no commands, although two windows poll it', expectUnused);
 
-  test('traffic shows in the snapshot, and removing it leaves every other key', CORE, async () => {
+  test('traffic shows in the snapshot, and removing it leaves every other key', {
+    tags: ['core'],
+  }, async () => {
     const own = ['mine', `${SAMPLE_PREFIX}mine`];
     for (const key of own) await fixture.run(master(), 'SET', key, '1');
     const running = await begin();
@@ -301,7 +302,7 @@ describe('cluster', () => {
   });
 });
 
-test('a server that was created elsewhere is written to only with --yes', DOCKER, async () => {
+test('a server that was created elsewhere is written to only with --yes', { tags: ['docker'] }, async () => {
   const hand = new ByHand();
   onTestFinished(() => hand.dispose());
   await hand.run('server', 'redis:8.0');

@@ -16,8 +16,8 @@ import { observedRole } from '../../../src/domain/topology';
 import { topologyFile } from '../../../src/domain/topology-file';
 import { restoreBackup as restoreFrom } from '../../../src/operations/backup/restore-backup';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
-import { pathOf } from '../backup/restore-path';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
+import { pathOf } from '../../fixtures/restore-path';
 import { makeWith } from './make-with';
 
 test.each([

@@ -17,12 +17,12 @@ import { startNodes } from '../../../src/operations/lifecycle';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';
-import { onRows } from '../core';
-import { Fixture, work } from '../create/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
+import { testRows } from '../../fixtures/variants';
 
 // Files share their modules, but not what the editor has shown.
 vi.hoisted(() => vi.resetModules());
-vi.mock('vscode', () => import('../../unit/fake-vscode'));
+vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
 
 /**
  * Three topologies, stopped, as version 1.0.0 left them on an engine: the requests that it made, and what was on the
@@ -88,10 +88,8 @@ afterAll(async () => {
 
 const rowIds = (row: ReturnType<typeof topologyRow>): string[] => [row.id, ...row.children.flatMap(rowIds)];
 
-onRows(
+testRows(topologies.map((topology) => [topology.name, topology] as const))(
   '%s, made with 1.0.0, is there after the update, healthy, and can be changed',
-  topologies.map((topology) => [topology.name, topology] as const),
-  120_000,
   async (name, { id, backup, rows }) => {
     const { monitor } = fixture;
     const stopped = fixture.get(id);
@@ -134,4 +132,5 @@ onRows(
     if (!saved) throw new Error('the backup is not listed');
     expect(await restoreBackup(monitor, saved, id, work())).toMatchObject({ keys: 30 });
   },
+  120_000,
 );

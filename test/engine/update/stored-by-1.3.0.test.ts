@@ -10,8 +10,8 @@ import { listBackups } from '../../../src/docker/volumes';
 import { containerOf } from '../../../src/domain/topology';
 import { transcriptOf } from '../../../src/monitor/transcript';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
-import { cli, succeed } from '../cli/command-line';
-import { Fixture, work } from '../create/fixture';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture, work } from '../../fixtures/fixture';
 import { makeWith } from './make-with';
 
 vi.setConfig({ testTimeout: 180_000 });

@@ -12,11 +12,11 @@ import { Migrations } from '../../../src/operations/migration/running-migrations
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { fill } from '../../bench/reshard/slot-data';
-import { CORE, forRelease, onServers, testRows } from '../core';
-import { Fixture, node, quickFailover, work } from '../create/fixture';
-import { Watch } from '../findings/watch';
-import { ATOMIC, firstSlots, harm, master, moveOf, UNHARMED } from '../migration/testbed';
+import { Watch } from '../../fixtures/findings-watch';
+import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';
+import { fill } from '../../fixtures/slot-data';
+import { ATOMIC, firstSlots, harm, master, moveOf, UNHARMED } from '../../fixtures/slot-moves';
+import { forRelease, onServers, testRows } from '../../fixtures/variants';
 import { refused, saysTo } from './as-user';
 
 const fixture = new Fixture();
@@ -60,49 +60,47 @@ const add = async (id: string, request: Parameters<typeof prepareAddition>[2]) =
   addNodes(fixture.monitor, await prepareAddition(fixture.monitor, id, request), work());
 
 onServers('valkey/valkey:8.1', (image) => {
-  test(
-    'replication: everyone may do their work and no more, also after a handover and with a replica more',
-    CORE,
-    async () => {
-      const spec = await fixture.spec('replication', image, { auth: 'users', appRights: 'readOnly' });
-      const { id, nodes } = await fixture.create(spec);
-      const [first] = nodes;
-      if (!first) throw new Error('no node');
-      const [app, replication, sentinel] = await Promise.all(
-        (['app', 'replication', 'sentinel'] as const).map((user) => login(id, user)),
-      );
-      await fixture.run(first, 'SET', 'k', 'v');
-      expect(await saysTo(fixture.monitor, first, undefined, 'PING')).toMatch(/^NOAUTH/);
-      expect(await saysTo(fixture.monitor, first, { password: app?.password ?? '' }, 'PING')).toMatch(
-        /^WRONGPASS/,
-      );
-      expect(await saysTo(fixture.monitor, first, app, 'GET', 'k')).toBe('v');
+  test('replication: everyone may do their work and no more, also after a handover and with a replica more', {
+    tags: ['core'],
+  }, async () => {
+    const spec = await fixture.spec('replication', image, { auth: 'users', appRights: 'readOnly' });
+    const { id, nodes } = await fixture.create(spec);
+    const [first] = nodes;
+    if (!first) throw new Error('no node');
+    const [app, replication, sentinel] = await Promise.all(
+      (['app', 'replication', 'sentinel'] as const).map((user) => login(id, user)),
+    );
+    await fixture.run(first, 'SET', 'k', 'v');
+    expect(await saysTo(fixture.monitor, first, undefined, 'PING')).toMatch(/^NOAUTH/);
+    expect(await saysTo(fixture.monitor, first, { password: app?.password ?? '' }, 'PING')).toMatch(
+      /^WRONGPASS/,
+    );
+    expect(await saysTo(fixture.monitor, first, app, 'GET', 'k')).toBe('v');
+    expect(
+      await refused(fixture.monitor, first, app, ['GET k', 'INFO', 'CLIENT SETNAME me', 'MULTI']),
+    ).toEqual([]);
+    const writes = ['SET k w', 'DEL k', 'EVAL return(redis.call("set","k","w")) 0'];
+    expect(await refused(fixture.monitor, first, app, [...ADMINISTRATION, ...writes.slice(0, 2)])).toEqual([
+      ...ADMINISTRATION,
+      ...writes.slice(0, 2),
+    ]);
+    await saysTo(fixture.monitor, first, app, 'EVAL', 'return redis.call("set","k","w")', '1', 'k');
+    expect(await saysTo(fixture.monitor, first, app, 'GET', 'k')).toBe('v');
+    for (const user of [replication, sentinel])
       expect(
-        await refused(fixture.monitor, first, app, ['GET k', 'INFO', 'CLIENT SETNAME me', 'MULTI']),
-      ).toEqual([]);
-      const writes = ['SET k w', 'DEL k', 'EVAL return(redis.call("set","k","w")) 0'];
-      expect(await refused(fixture.monitor, first, app, [...ADMINISTRATION, ...writes.slice(0, 2)])).toEqual([
-        ...ADMINISTRATION,
-        ...writes.slice(0, 2),
-      ]);
-      await saysTo(fixture.monitor, first, app, 'EVAL', 'return redis.call("set","k","w")', '1', 'k');
-      expect(await saysTo(fixture.monitor, first, app, 'GET', 'k')).toBe('v');
-      for (const user of [replication, sentinel])
-        expect(
-          await refused(fixture.monitor, first, user, ['GET k', 'SET k w', ...ADMINISTRATION.slice(0, 4)]),
-        ).toHaveLength(6);
-      expect(await saysTo(fixture.monitor, first, sentinel, 'PUBLISH', 'news', 'x')).toMatch(/^NOPERM/);
+        await refused(fixture.monitor, first, user, ['GET k', 'SET k w', ...ADMINISTRATION.slice(0, 4)]),
+      ).toHaveLength(6);
+    expect(await saysTo(fixture.monitor, first, sentinel, 'PUBLISH', 'news', 'x')).toMatch(/^NOPERM/);
 
-      await fixture.run(first, 'ACL', 'LOG', 'RESET');
+    await fixture.run(first, 'ACL', 'LOG', 'RESET');
 
-      await runFailover(fixture.monitor, id, undefined, work());
-      const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
-      expect(now.id).not.toBe(first.id);
-      await add(id, { kind: 'replica', of: now.id });
-      await assertHealthy(id);
-      await removeTopology(fixture.monitor, id, work());
-    },
-  );
+    await runFailover(fixture.monitor, id, undefined, work());
+    const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
+    expect(now.id).not.toBe(first.id);
+    await add(id, { kind: 'replica', of: now.id });
+    await assertHealthy(id);
+    await removeTopology(fixture.monitor, id, work());
+  });
 
   test('sentinel: programs ask sentinels by name; a killed master is replaced and its sentinels and replicas come in', async () => {
     const spec = await fixture.spec('sentinel', image, { auth: 'users', ...quickFailover(2000) });

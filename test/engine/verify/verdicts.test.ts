@@ -7,13 +7,12 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
-import { CORE, DOCKER } from '../core';
-import { Fixture, node, pollTopology, work } from '../create/fixture';
-import { headOf } from '../data-safety/shards';
-import { createTestbed } from '../data-safety/testbed';
-import { master } from '../migration/testbed';
+import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { headOf } from '../../fixtures/shards';
+import { master } from '../../fixtures/slot-moves';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
-const { fixture, create } = createTestbed();
+const { fixture, create } = topologiesPerTest();
 const app = applicationOn(new Fixture().monitor, 'the test', '1.0.0');
 afterAll(() => app.close());
 
@@ -34,7 +33,7 @@ const failedChecks = async ({ id }: TopologySnapshot): Promise<string[]> =>
     .filter(({ outcome }) => outcome === 'failed')
     .map(({ what, evidence }) => `${render(what)}: ${evidence.join('; ')}`);
 
-test('a server that exits at once is not reported as restarted or started', CORE, async () => {
+test('a server that exits at once is not reported as restarted or started', { tags: ['core'] }, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   execFileSync('docker', [
     'exec',
@@ -87,7 +86,7 @@ test('Verify fails if a slot is partly migrated', async () => {
   ]);
 });
 
-test('Verify fails if a node has just lost its network', DOCKER, async () => {
+test('Verify fails if a node has just lost its network', { tags: ['docker'] }, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const { id, networkName = '' } = containerOf(headOf(t));
   execFileSync('docker', ['network', 'disconnect', networkName, id]);

@@ -43,7 +43,7 @@ function handleAsking(node: Redis): void {
 }
 
 /** An application on ioredis that sets, overwrites and deletes keys, and logs what was acknowledged. */
-export class Client {
+export class StateClient {
   acknowledged = 0;
   readonly #log = new Map<string, Allowed>();
   /** A key is changed only once, so that a write that arrives late cannot overtake another. */

@@ -1,6 +1,6 @@
 import type { Spec } from '../../../src/domain/spec';
 import { pickOne } from '../../lab/random';
-import type { Client } from './client';
+import type { StateClient } from './client';
 import type { CommandLine } from './command-line';
 import type { StatePlan } from './plan-state';
 import type { Server, Servers } from './servers';
@@ -10,7 +10,7 @@ export interface Scene {
   readonly plan: StatePlan;
   readonly spec: Spec;
   readonly servers: Servers;
-  readonly client: Client;
+  readonly client: StateClient;
   readonly lab: CommandLine;
   /** The nodes of the shards that were damaged. */
   readonly damaged: Set<Server>;

@@ -12,7 +12,7 @@ import { defaultSpec, type Shape, type Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import type { TopologyFields } from '../../../src/domain/topology-fields';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const MB = 2 ** 20;
 const spec = (shape: Shape, fields: object = {}): Spec => ({

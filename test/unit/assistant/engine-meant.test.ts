@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { contextForEngine } from '../../../src/ui/assistant-tools';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { sessionsWith } from '../monitor/unreachable-sessions';
+import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 test('a tool works on the engine that its input names, and refuses one that is not shown', async () => {
   const sessions = sessionsWith('a');

@@ -4,7 +4,7 @@ import { inputSchemaOf, parseInput, TOOL_INPUTS, type ToolName } from '../../../
 import { changingTool } from '../../../src/app/tools/tool';
 import { NEVER } from '../../../src/domain/operation-context';
 import { text } from '../../../src/domain/text';
-import { readText } from '../manifest/project';
+import { readText } from '../../fixtures/offline/project-files';
 
 test('the tools’ schemas in package.json are generated from what is validated; option -u updates them', async () => {
   const manifest = JSON.parse(readText('package.json'));

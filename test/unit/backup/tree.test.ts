@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Backup, exportFolderName } from '../../../src/domain/backup';
 import { topRows } from '../../../src/ui/tree/top-rows';
-import { sessionsWith } from '../monitor/unreachable-sessions';
+import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 const backup: Backup = {
   id: 'b1',

@@ -3,7 +3,7 @@ import { swarmWarnings } from '../../../src/app/proposals/topology';
 import { say } from '../../../src/cli/output';
 import type { Engine } from '../../../src/docker/engine';
 import { defaultSpec } from '../../../src/domain/spec';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 test('machines with a public address cause a warning that names the option, unless they get no nodes', async () => {
   const machineFacts = [

@@ -4,7 +4,7 @@ import { Output, say } from '../../../src/cli/output';
 import { Failure } from '../../../src/domain/failure';
 import { render, text } from '../../../src/domain/text';
 import { userAction } from '../../../src/domain/user-actions';
-import { readText, sourceFiles } from '../manifest/project';
+import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { templateCalls } from '../manifest/templates';
 
 test('advice names an action as each entry point calls it, also after it was stored', () => {

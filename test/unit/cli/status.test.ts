@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { findingLines } from '../../../src/cli/finding-lines';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
-import { master, observed, topology, view } from '../domain/observed';
+import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 test('the command that repairs a finding can be pasted into a shell, whatever its topology is called', () => {
   const open = [{ slot: 5, kind: 'migrating', peerId: 'gone' }] as const;

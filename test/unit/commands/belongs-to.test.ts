@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
 import { belongsTo } from '../../../src/ui/commands/belongs-to';
 import { settings } from '../../../src/ui/settings';
+import { choices } from '../../fixtures/offline/fake-vscode';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 import { row } from '../discovery/servers';
-import { master, observed, topology } from '../domain/observed';
-import { choices } from '../fake-vscode';
 import { contextWith } from './context';
 
 afterEach(() => settings.setTogether([]));

@@ -7,8 +7,8 @@ import { refuseLoss } from '../../../src/domain/loss';
 import type { OperationContext } from '../../../src/domain/operation-context';
 import { text } from '../../../src/domain/text';
 import { confirm, confirmAndRun } from '../../../src/ui/commands/confirm';
-import { master, observed, replica, topology } from '../domain/observed';
-import { answers, asked } from '../fake-vscode';
+import { answers, asked } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { contextWith } from './context';
 
 const context = contextWith();

@@ -3,7 +3,7 @@ import { silentLog } from '../../../src/domain/log';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 import { Store } from '../../../src/monitor/store';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 /** The context of a command with a single topology `t`, whose users have these passwords. */
 export function contextWith(

@@ -9,8 +9,8 @@ import {
   refresh,
   refreshEngine,
 } from '../../../src/ui/commands/topologies';
-import { offered } from '../fake-vscode';
-import { sessionsWith } from '../monitor/unreachable-sessions';
+import { offered } from '../../fixtures/offline/fake-vscode';
+import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 /** VS Code passes the focused row to the buttons above the tree, like the clicked one to the buttons in the tree. */
 const ROW = ['engine:other'];

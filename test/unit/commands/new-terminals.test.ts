@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { runWith } from '../../../src/ui/commands/access';
-import { master, observed, topology } from '../domain/observed';
-import { offered } from '../fake-vscode';
+import { offered } from '../../fixtures/offline/fake-vscode';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 import { contextWith } from './context';
 
 test('new terminals do not get the loopback address of another machine, nor is the password asked for', async () => {

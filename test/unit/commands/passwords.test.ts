@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { copyConnectionCode, copyPassword } from '../../../src/ui/commands/access';
-import { choices, env, executed, notices } from '../fake-vscode';
+import { choices, env, executed, notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
 beforeEach(() => {

@@ -5,8 +5,8 @@ import { Store } from '../../../src/monitor/store';
 import { contextOn } from '../../../src/ui/command-context';
 import { pickNodes, pickTopology } from '../../../src/ui/commands/pick';
 import { selectRow } from '../../../src/ui/tree/selection';
-import { master, observed, replica, topology } from '../domain/observed';
-import { choices, offered } from '../fake-vscode';
+import { choices, offered } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 /** A window with two engines, each of which has its topologies; the first is the current one. */
 const engines = new Map(['current', 'other'].map((name) => [name, new Store()]));

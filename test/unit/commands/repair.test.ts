@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { fixCommand } from '../../../src/ui/commands/repair';
-import { notices } from '../fake-vscode';
+import { notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
 test('that there is nothing to repair is no error', async () => {

@@ -4,7 +4,7 @@ import { silentLog } from '../../../src/domain/log';
 import { text } from '../../../src/domain/text';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { FailedAfterAnswers, runCommand } from '../../../src/ui/commands/run-command';
-import { executed, notices } from '../fake-vscode';
+import { executed, notices } from '../../fixtures/offline/fake-vscode';
 
 beforeEach(() => {
   notices.length = 0;

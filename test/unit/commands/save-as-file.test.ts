@@ -5,7 +5,7 @@ import { Uri, window } from 'vscode';
 import { Cancelled } from '../../../src/domain/failure';
 import { readTopologyFile } from '../../../src/domain/topology-file';
 import { saveAsFile } from '../../../src/ui/commands/topology-files';
-import { filesElsewhere, proposed } from '../fake-vscode';
+import { filesElsewhere, proposed } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
 test('without a folder in the editor, a file is proposed in the user’s own', async () => {

@@ -7,7 +7,7 @@ import {
 } from '../../../src/domain/connection-code/connection-info';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
-import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const HERE = 'unix:///var/run/docker.sock';
 const FAR = 'ssh://me@far.example:2222';

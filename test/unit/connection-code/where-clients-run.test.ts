@@ -8,7 +8,7 @@ import { summary } from '../../../src/domain/spec-summary';
 import { render } from '../../../src/domain/text';
 import { announceCommands } from '../../../src/operations/announce-endpoints';
 import { optionRows } from '../../../src/ui/wizard/options';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const server = parseServerVersion('Redis server v=8.0.2');
 const spec = (clients?: ClusterSpec['clients']): Spec =>

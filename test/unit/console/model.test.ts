@@ -2,7 +2,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import type { CallResult } from '../../../src/protocol';
 import { ConsoleModel } from '../../../webview-ui/console/model';
-import { master, observed } from '../domain/observed';
+import { master, observed } from '../../fixtures/offline/observed';
 
 vi.mock('../../../webview-ui/l10n', () => ({ t: (template: string) => template }));
 

@@ -5,8 +5,8 @@ import { hasPromptOrProgram, readPaste } from '../../../src/domain/console/paste
 import { existing } from '../../../src/domain/failure';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
+import { observed } from '../../fixtures/offline/observed';
 import { HANDOUT } from '../../lab/handout';
-import { observed } from '../domain/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 
 /** The console is on n2. */

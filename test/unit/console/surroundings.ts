@@ -1,6 +1,6 @@
 import type { ListedCommand } from '../../../src/domain/console/command-list';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import { master, observed, sentinel, topology, view } from '../domain/observed';
+import { master, observed, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const ARITIES = {
   ...{ SET: -3, GET: 2, DEL: -2, INCR: 2, KEYS: 2, TYPE: 2, SORT: -2, RPUSH: -3, BLPOP: -3, SELECT: 2 },

@@ -7,7 +7,7 @@ import { nodeHealth } from '../../../src/domain/node-health';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render, text } from '../../../src/domain/text';
 import { requiresClientCertificates, usesTls } from '../../../src/domain/topology';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 /** Made by somebody else: no spec says that it speaks TLS. */
 const found = (tls: 'server' | 'mutual' | undefined): TopologySnapshot => ({

@@ -95,7 +95,7 @@ test('a read without a time limit ends when its machine is doubted and silent', 
 });
 
 test('a doubted machine is away only if it does not reply, and is back as soon as it does', {
-  tags: ['all'],
+  tags: ['long'],
   timeout: 20_000,
 }, async () => {
   const engine = swarm.connect('one', 'two');

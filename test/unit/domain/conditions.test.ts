@@ -15,7 +15,7 @@ import { parseServerVersion } from '../../../src/domain/server-version';
 import type { MissingNode, NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, topology } from './observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const spec = defaultSpec('replication', 't', 'redis:8.0');
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { failoverCourses } from '../../../src/domain/failover/failover-progress';
 import type { Answer, NodeSnapshot, SentinelView } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology, view } from './observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const told = (nodes: readonly NodeSnapshot[], shape: 'sentinel' | 'cluster') =>
   failoverCourses(topology(shape, nodes)).map(({ of, stages }) => ({

@@ -5,7 +5,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { lagBytes, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
-import { master, observed, replica, sentinel, topology, view } from './observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const says = (t: TopologySnapshot) => `${topologyHealth(t).level}: ${render(topologyHealth(t).sentence)}`;
 const stopped = { kind: 'notRunning', since: 1 } as const;

@@ -22,10 +22,10 @@ import { specProblems } from '../../../src/domain/validate-spec';
 import { ServerError } from '../../../src/redis/reply';
 import { failureSentence } from '../../../src/ui/localize';
 import { NodeLogs } from '../../../src/ui/node-logs';
-import { outputChannels } from '../fake-vscode';
-import { answering, changed, replication, replicaWith, withEvidence } from '../findings/broken';
-import { readJson } from '../manifest/project';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { answering, changed, replication, replicaWith, withEvidence } from '../../fixtures/offline/broken';
+import { outputChannels } from '../../fixtures/offline/fake-vscode';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
+import { readJson } from '../../fixtures/offline/project-files';
 
 /** Every form in which a secret may stand somewhere, and what is to be seen of it. */
 const FORMS: readonly (readonly [said: string, shown: string])[] = [

@@ -9,7 +9,7 @@ import {
 } from '../../../src/domain/slots/slot-stats';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { parseToHost } from '../../../src/protocol';
-import { master, observed, topology } from './observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 function read(reply: unknown): unknown[] {
   const put: unknown[] = [];

@@ -3,7 +3,7 @@ import type { Memento } from 'vscode';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { rememberedPrograms, rememberProgram } from '../../../src/ui/commands/choose-program';
 import { drillProgramCommand } from '../../../src/ui/commands/drill-program';
-import { workspace } from '../fake-vscode';
+import { workspace } from '../../fixtures/offline/fake-vscode';
 
 test('no program is started in Restricted Mode', async () => {
   workspace.isTrusted = false;

@@ -14,7 +14,7 @@ import type { Provisioner } from '../../../src/monitor/roles';
 import { beginFault, continueFault } from '../../../src/operations/drill/inject-fault';
 import { NodeConnection } from '../../../src/redis/connection';
 import { ConnectionLost, ServerError } from '../../../src/redis/reply';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 /** An engine that keeps a container's process limit, and a server that cannot fork at a limit of one. */
 let server: Server;

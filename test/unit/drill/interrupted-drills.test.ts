@@ -3,8 +3,8 @@ import { TopologyBusy } from '../../../src/app/topology-locks';
 import { text } from '../../../src/domain/text';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { undoInterruptedDrills } from '../../../src/ui/commands/drill';
+import { notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from '../commands/context';
-import { notices } from '../fake-vscode';
 
 test('while another operation has the topology, a drill is left alone without a word, and undone later', async () => {
   const context = contextWith();

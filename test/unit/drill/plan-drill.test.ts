@@ -10,7 +10,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import type { Persistence } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const planDrill = (t: TopologySnapshot, node: NodeSnapshot, fault: Fault, persistence: Persistence = 'aof') =>
   plan(t, node, fault, persistence);

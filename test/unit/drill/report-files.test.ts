@@ -5,8 +5,8 @@ import { afterAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { copyReport, saveReport } from '../../../src/ui/commands/drill';
+import { env, Uri, window } from '../../fixtures/offline/fake-vscode';
 import { drilled, sentinelDrill, watched } from '../../page/snapshots/drill';
-import { env, Uri, window } from '../fake-vscode';
 
 const folder = mkdtempSync(join(tmpdir(), 'reports-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -6,7 +6,7 @@ import { sampledPositions } from '../../../src/domain/programs/program-positions
 import { text } from '../../../src/domain/text';
 import { Store } from '../../../src/monitor/store';
 import { ShownDrill } from '../../../src/ui/panel/shown-drill';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 test('the start of a program and its drill are shown and canceled as one', async () => {
   const step = vi.fn();

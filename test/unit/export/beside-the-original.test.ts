@@ -4,7 +4,7 @@ import { composeFiles } from '../../../src/domain/export/compose';
 import { shellScript } from '../../../src/domain/export/shell-script';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 const beside = { server, password: false };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Uri } from 'vscode';
 import { hasPermissions, writeChosenFile, writeNewFolder } from '../../../src/ui/commands/chosen-files';
-import { filesElsewhere } from '../fake-vscode';
+import { filesElsewhere } from '../../fixtures/offline/fake-vscode';
 
 const FILES = [
   { path: 'compose.yaml', content: 'services:', mode: 0o644 },

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { blueprintOf } from '../../../src/domain/export/blueprint';
 import { composeFiles } from '../../../src/domain/export/compose';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 

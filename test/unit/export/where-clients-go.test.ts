@@ -7,7 +7,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { topologyFile } from '../../../src/domain/topology-file';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 

@@ -3,7 +3,7 @@ import type { SwitchPlan } from '../../../src/domain/failover/failover-plan';
 import { planFailover } from '../../../src/domain/failover/plan-failover';
 import type { Answer } from '../../../src/domain/snapshot';
 import { render, type Text } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const said = (texts: readonly Text[]) => texts.map((t) => render(t));
 const gone = { kind: 'notRunning', since: 1 } as const;

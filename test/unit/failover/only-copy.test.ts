@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Answer, NodeSnapshot } from '../../../src/domain/snapshot';
 import { mayHaveTheOnlyCopy } from '../../../src/operations/failover/keep-newest-copy';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const withKeys = (answer: Answer): Answer =>
   answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 5 } } : answer;

@@ -13,7 +13,7 @@ import {
   replicaWith,
   sentinelSays,
   watched,
-} from './broken';
+} from '../../fixtures/offline/broken';
 
 const bare = inContainer({ mounts: [] });
 const withoutVolumes = changed(replication(), { n0: bare, n1: bare, n2: bare });

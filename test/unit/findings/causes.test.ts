@@ -8,7 +8,7 @@ import { repairWith } from '../../../src/domain/repair/repair';
 import { render, text } from '../../../src/domain/text';
 import { diagnosedHealth } from '../../../src/domain/topology-health';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';
-import { changed, container, replication, stopped, withEvidence } from './broken';
+import { changed, container, replication, stopped, withEvidence } from '../../fixtures/offline/broken';
 
 const finding = (id: string, explains: string[] = [], change: Partial<Finding> = {}): Finding => ({
   ...{ id, rule: id, about: '', severity: 'warning', since: 0, nodes: ['n0'], evidence: [] },

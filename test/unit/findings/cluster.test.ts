@@ -4,7 +4,6 @@ import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { ClusterPeer, OpenSlot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { master } from '../domain/observed';
 import {
   type ClusterChange,
   changed,
@@ -16,7 +15,8 @@ import {
   saidOf,
   stopped,
   withEvidence,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master } from '../../fixtures/offline/observed';
 
 test('a healthy cluster has no finding', () => {
   expect(rulesOf(cluster())).toEqual([]);

@@ -6,9 +6,17 @@ import { shownStep } from '../../../src/domain/repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { topologyHealth } from '../../../src/domain/topology-health';
+import {
+  answering,
+  changed,
+  cluster,
+  findingsOf,
+  inContainer,
+  replication,
+  watched,
+} from '../../fixtures/offline/broken';
+import { replica } from '../../fixtures/offline/observed';
 import { cutOff } from '../../page/snapshots/states';
-import { replica } from '../domain/observed';
-import { answering, changed, cluster, findingsOf, inContainer, replication, watched } from './broken';
 
 const isolated = (node: NodeSnapshot) => cutOff(inContainer({ networks: [] })(node));
 

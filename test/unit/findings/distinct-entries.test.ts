@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type ClusterMember, distinctEntries } from '../../../src/domain/findings/cluster-views';
 import { clusterView } from '../../../src/domain/parse/cluster-nodes';
-import { observed } from '../domain/observed';
+import { observed } from '../../fixtures/offline/observed';
 
 /** A member of a cluster of the nodes a, b and c, which may have lost its link to one of them. */
 function member(me: string, lost?: string): ClusterMember {

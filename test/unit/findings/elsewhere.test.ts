@@ -7,8 +7,15 @@ import { topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import type { Scene } from '../../../webview-ui/scene';
 import { stretches } from '../../../webview-ui/slots/owners';
-import { master } from '../domain/observed';
-import { answering, changed, cluster, replication, replicaWith, rulesOf } from './broken';
+import {
+  answering,
+  changed,
+  cluster,
+  replication,
+  replicaWith,
+  rulesOf,
+} from '../../fixtures/offline/broken';
+import { master } from '../../fixtures/offline/observed';
 
 /** As discovery shows a node of another engine: the others mention it, but nobody here can ask it. */
 const elsewhere = (n: NodeSnapshot): NodeSnapshot => ({

@@ -10,7 +10,6 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../src/
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { diagnosedHealth } from '../../../src/domain/topology-health';
-import { observed } from '../domain/observed';
 import {
   answering,
   changed,
@@ -23,7 +22,8 @@ import {
   sentinelSays,
   stopped,
   watched,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { observed } from '../../fixtures/offline/observed';
 
 type Change = (node: NodeSnapshot) => NodeSnapshot;
 

@@ -5,7 +5,6 @@ import type { ClusterPeer, NodeSnapshot, SentinelView, TopologySnapshot } from '
 import { render } from '../../../src/domain/text';
 import { diagnosedHealth } from '../../../src/domain/topology-health';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';
-import { master, replica } from '../domain/observed';
 import {
   answering,
   changed,
@@ -15,7 +14,8 @@ import {
   sentinelSays,
   stopped,
   watched,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master, replica } from '../../fixtures/offline/observed';
 
 function sentinelsSay(view: Partial<SentinelView>): Record<string, (node: NodeSnapshot) => NodeSnapshot> {
   return Object.fromEntries([3, 4, 5].map((n) => [`n${n}`, answering(sentinelSays(n, view))]));

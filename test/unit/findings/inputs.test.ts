@@ -4,7 +4,14 @@ import { describeGaps, gapsIn } from '../../../src/domain/findings/inputs';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { topologyHealth } from '../../../src/domain/topology-health';
-import { type ClusterChange, changed, cluster, rulesOf, watched, withEvidence } from './broken';
+import {
+  type ClusterChange,
+  changed,
+  cluster,
+  rulesOf,
+  watched,
+  withEvidence,
+} from '../../fixtures/offline/broken';
 import { undeclaredReads } from './undeclared-reads';
 
 function notChecked(t: TopologySnapshot) {

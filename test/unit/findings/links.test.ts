@@ -3,7 +3,6 @@ import { type Settings, settingsIn } from '../../../src/domain/evidence';
 import { causesIn } from '../../../src/domain/findings/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master } from '../domain/observed';
 import {
   answering,
   changed,
@@ -15,7 +14,8 @@ import {
   sentinelSays,
   watched,
   withConfig,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master } from '../../fixtures/offline/observed';
 
 const set = (
   t: TopologySnapshot,

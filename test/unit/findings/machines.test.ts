@@ -9,7 +9,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { defaultSpec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { master, observed } from '../domain/observed';
 import {
   answering,
   changed,
@@ -21,7 +20,8 @@ import {
   sentinelSays,
   stopped,
   watched,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master, observed } from '../../fixtures/offline/observed';
 
 /** The topology with its nodes on machines, one letter for each node. */
 const on = (machines: string, t: TopologySnapshot, away = ''): TopologySnapshot => ({

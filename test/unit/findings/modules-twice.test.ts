@@ -6,7 +6,7 @@ import type { Repair } from '../../../src/domain/repair/repair';
 import { shownStep } from '../../../src/domain/repair/repair-plan';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { changed, replication, stopped, withEvidence } from './broken';
+import { changed, replication, stopped, withEvidence } from '../../fixtures/offline/broken';
 
 const modules: ModulesEvidence = {
   from: ['/modules'],

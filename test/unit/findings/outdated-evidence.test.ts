@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
-import { replication } from './broken';
+import { replication } from '../../fixtures/offline/broken';
 
 test('a command is not called unavailable on nodes that had not answered when the evidence was gathered', async () => {
   vi.useFakeTimers({ toFake: ['setInterval'] });

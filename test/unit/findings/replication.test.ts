@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { master } from '../domain/observed';
 import {
   answering,
   changed,
@@ -17,7 +16,8 @@ import {
   stopped,
   withConfig,
   withEvidence,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master } from '../../fixtures/offline/observed';
 
 test('a healthy replication has no finding', () => {
   expect(rulesOf(replication())).toEqual([]);

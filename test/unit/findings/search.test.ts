@@ -3,7 +3,7 @@ import { bundlesAnnouncedSearch, isAnnouncedSearch } from '../../../src/domain/c
 import { searchCutOff } from '../../../src/domain/findings/search';
 import { parseServerVersion } from '../../../src/domain/server-version';
 import { searchVersionIn } from '../../../src/redis/query-evidence';
-import { master, observed, topology, view } from '../domain/observed';
+import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 function findings(hostname: string | undefined, searchMisses: number[] | undefined): string[] {
   const seen = view('a', { a: [[0, 16383]] });

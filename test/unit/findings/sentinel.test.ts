@@ -15,7 +15,7 @@ import {
   stopped,
   watched,
   withConfig,
-} from './broken';
+} from '../../fixtures/offline/broken';
 
 test('healthy sentinels have no finding', () => {
   expect(rulesOf(watched())).toEqual([]);

@@ -3,7 +3,6 @@ import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
 import { ALL_RULES, evaluateNow, evaluateRules } from '../../../src/domain/findings/evaluate-rules';
 import { render } from '../../../src/domain/text';
 import { diagnosedHealth, shortDiagnosis } from '../../../src/domain/topology-health';
-import { master } from '../domain/observed';
 import {
   answering,
   changed,
@@ -13,7 +12,8 @@ import {
   stopped,
   watched,
   withEvidence,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { master } from '../../fixtures/offline/observed';
 
 const twoMasters = () => changed(replication(), { n2: answering(master()) });
 const writable = { n1: answering(replicaWith(0, { readOnly: false })) };

@@ -3,7 +3,15 @@ import type { StrandedKeys } from '../../../src/domain/evidence';
 import { planRepair } from '../../../src/domain/repair/plan-repair';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { type ClusterChange, changed, cluster, rulesOf, saidOf, stopped, withEvidence } from './broken';
+import {
+  type ClusterChange,
+  changed,
+  cluster,
+  rulesOf,
+  saidOf,
+  stopped,
+  withEvidence,
+} from '../../fixtures/offline/broken';
 
 const SEEN: StrandedKeys = {
   kind: 'found',

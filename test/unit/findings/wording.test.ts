@@ -5,7 +5,6 @@ import { commandOn, logCommand } from '../../../src/domain/findings/next-step';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { diagnosedHealth } from '../../../src/domain/topology-health';
-import { readText } from '../manifest/project';
 import {
   answering,
   changed,
@@ -15,7 +14,8 @@ import {
   sentinelSays,
   watched,
   withEvidence,
-} from './broken';
+} from '../../fixtures/offline/broken';
+import { readText } from '../../fixtures/offline/project-files';
 
 const headlineOf = (t: TopologySnapshot): string => render(diagnosedHealth(t, findingsOf(t)).sentence);
 

@@ -3,7 +3,7 @@ import type { Answer } from '../../../src/domain/snapshot';
 import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Store } from '../../../src/monitor/store';
 import { HistoryFeed } from '../../../src/ui/panel/page-feed';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const at = (answer: Answer, ms: number): Answer => ({ ...answer, at: ms }) as Answer;
 const withId = (answer: Answer, replicationId: string): Answer =>

@@ -8,7 +8,7 @@ import {
   silentSeconds,
 } from '../../../src/domain/history/replication-history';
 import type { Answer, MasterFacts, ReplicaFacts } from '../../../src/domain/snapshot';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 type Data = Extract<Answer, { kind: 'data' }>;
 const facts = <T>(answer: Answer, change: Partial<T> = {}): T =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readText } from './project';
+import { readText } from '../../fixtures/offline/project-files';
 
 describe('the API for other extensions', () => {
   const types = readText('src/api/types.ts');

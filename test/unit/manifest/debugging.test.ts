@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { expect, it } from 'vitest';
+import { readJson } from '../../fixtures/offline/project-files';
 import { SUITES_FILE } from '../../lab/editor/host-bundle';
 import { projectDir } from '../../lab/paths';
-import { readJson } from './project';
 
 interface Task {
   readonly label: string;

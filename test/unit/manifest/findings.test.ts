@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ALL_RULES, RULES } from '../../../src/domain/findings/evaluate-rules';
 import type { Rule } from '../../../src/domain/findings/rule';
 import { findingKind } from '../../../src/domain/repair/finding-name';
-import { readText, sourceFiles } from './project';
+import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 
 const INTRODUCTION = `# Findings
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { NEWEST_REDIS, OFFICIAL_IMAGES } from '../../../src/domain/official-images';
-import { readJson, readText } from './project';
+import { readJson, readText } from '../../fixtures/offline/project-files';
 
 const SCHEMA = 'media/redis-topology.schema.json';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readJson, readText, sourceFiles } from './project';
+import { readJson, readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { hasWords, placeholders, templateCalls } from './templates';
 
 const bundle = readJson<Record<string, string>>('l10n/bundle.l10n.zh-cn.json');

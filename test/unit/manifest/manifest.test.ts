@@ -6,8 +6,8 @@ import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import { type Row, topologyRow } from '../../../src/ui/tree/topology-rows';
-import { master, observed, topology, view } from '../domain/observed';
-import { readJson, readText, sourceFiles } from './project';
+import { master, observed, topology, view } from '../../fixtures/offline/observed';
+import { readJson, readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { holds } from './when-clause';
 
 interface Command {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { readText } from './project';
+import { readText } from '../../fixtures/offline/project-files';
 
 const folder = join(__dirname, '../../../docs/pictures');
 /** A page that shows them all is still to be loaded in a moment. */

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { readJson, readText, root } from './project';
+import { readJson, readText, root } from '../../fixtures/offline/project-files';
 import { type Manifest, referencePage, type Texts } from './reference-page';
 
 /** The anchor that GitHub and VS Code give a heading. */

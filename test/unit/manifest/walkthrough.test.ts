@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readJson, readText } from './project';
+import { readJson, readText } from '../../fixtures/offline/project-files';
 
 interface Step {
   id: string;

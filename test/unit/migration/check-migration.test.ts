@@ -3,7 +3,7 @@ import { unconfirmedMove } from '../../../src/domain/migration/check-migration';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { Answer } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, topology, view } from '../domain/observed';
+import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 const owning = (slots: SlotRange): Answer => master(0, [], view('me', { me: [slots] }));
 

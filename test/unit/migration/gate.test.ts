@@ -6,7 +6,7 @@ import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import { parseRanges } from '../../../src/domain/slots/slot-ranges';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { master, observed, topology, view } from '../domain/observed';
+import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };
 

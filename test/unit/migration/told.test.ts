@@ -4,7 +4,7 @@ import { migrationEnd, migrationLine } from '../../../src/domain/migration/migra
 import { render, text } from '../../../src/domain/text';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { parseToHost, parseToPage } from '../../../src/protocol';
-import { feedOf } from '../panel/no-records';
+import { feedOf } from '../../fixtures/offline/no-records';
 
 const progress: MigrationProgress = {
   state: 'running',

@@ -11,8 +11,8 @@ import type { Answer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../
 import { render, type Text } from '../../../src/domain/text';
 import { finishMigration } from '../../../src/operations/migration/close-migration';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { master, observed, replica, topology, view } from '../domain/observed';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 99]], b: [[100, 16_383]] };
 const REPLICAS = { ra: 'a', rb: 'b' };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../src/domain/failure';
 import { type NamedMigrationRequest, resolveRequest } from '../../../src/domain/migration/plan-migration';
-import { cluster } from '../findings/broken';
+import { cluster } from '../../fixtures/offline/broken';
 
 const topology = cluster();
 const [first, second] = topology.nodes;

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { EngineSessions } from '../../../src/monitor/engine-sessions';
 import { findSession, findTopology } from '../../../src/monitor/lookup';
-import { on, put, sessionsWith as unreachable } from './unreachable-sessions';
+import { on, put, sessionsWith as unreachable } from '../../fixtures/offline/unreachable-sessions';
 
 const made: EngineSessions[] = [];
 afterEach(() => {

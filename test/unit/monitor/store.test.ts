@@ -3,7 +3,7 @@ import type { ContainerRow } from '../../../src/docker/container-row';
 import { defaultSpec, type Spec } from '../../../src/domain/spec';
 import { Store, type StoreChange } from '../../../src/monitor/store';
 import { topologiesOf } from '../../../src/monitor/topologies-from-labels';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 test('the store tells just what changed, and never of a topology that is gone', () => {
   const store = new Store();

@@ -3,7 +3,7 @@ import { connectEngine } from '../../../src/docker/connect-engine';
 import type { Engine } from '../../../src/docker/engine';
 import { serverTarget } from '../../../src/monitor/server-target';
 import { openClient } from '../../../src/redis/open-client';
-import { observed } from '../domain/observed';
+import { observed } from '../../fixtures/offline/observed';
 
 const engineAt = (host: string) => connectEngine({ id: host, name: host, host, source: 'setting' });
 

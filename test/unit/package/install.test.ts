@@ -1,6 +1,6 @@
 import { globSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { readText, root, sourceFiles } from '../manifest/project';
+import { readText, root, sourceFiles } from '../../fixtures/offline/project-files';
 
 /** A package runner without `--no-install`, also in JSON or Python, or an installation by name. */
 const DOWNLOADS =

@@ -10,9 +10,9 @@ import { Store } from '../../../src/monitor/store';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { GROUPS } from '../../../src/ui/commands/groups';
 import { keepContextKeys } from '../../../src/ui/context-keys';
-import { master, observed, replica, topology, view } from '../domain/observed';
-import { executed } from '../fake-vscode';
-import { readJson } from '../manifest/project';
+import { executed } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
+import { readJson } from '../../fixtures/offline/project-files';
 import { holds } from '../manifest/when-clause';
 
 interface Manifest {

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import type { Finding } from '../../../src/domain/findings/rule';
 import { parseToPage } from '../../../src/protocol';
-import { master } from '../domain/observed';
-import { answering, changed, replication } from '../findings/broken';
-import { feedOf, NO_RECORDS } from './no-records';
+import { answering, changed, replication } from '../../fixtures/offline/broken';
+import { feedOf, NO_RECORDS } from '../../fixtures/offline/no-records';
+import { master } from '../../fixtures/offline/observed';
 
 const two = changed(replication(), { n2: answering(master()) });
 

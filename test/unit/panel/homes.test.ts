@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { homesOn } from '../../../src/ui/panel/panels';
-import { on, put, sessionsWith } from '../monitor/unreachable-sessions';
-import { NO_RECORDS } from './no-records';
+import { NO_RECORDS } from '../../fixtures/offline/no-records';
+import { on, put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 test('a panel’s home is the engine that has its topology, or else the current one', async () => {
   const sessions = sessionsWith('a', 'b');

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { readText } from '../manifest/project';
+import { readText } from '../../fixtures/offline/project-files';
 
 const styles = readdirSync('webview-ui/css').map(
   (name) => [name, readText(`webview-ui/css/${name}`)] as const,

@@ -5,7 +5,7 @@ import { defaultSpec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import type { EngineStatus } from '../../../src/monitor/store';
 import { diff, forPage, PageFeed } from '../../../src/ui/panel/page-feed';
-import { NO_RECORDS } from './no-records';
+import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
 const ready: EngineStatus = { kind: 'ready', name: 'default', version: '20.10' };
 const broken: EngineStatus = {

@@ -11,10 +11,10 @@ import { Store } from '../../../src/monitor/store';
 import { type PageCall, parseToPage } from '../../../src/protocol';
 import { PageFailure } from '../../../src/ui/panel/panel';
 import { homesOn, Panels } from '../../../src/ui/panel/panels';
-import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../fake-vscode';
-import { offlineMonitor } from '../monitor/offline-monitor';
-import { on, put, sessionsWith } from '../monitor/unreachable-sessions';
-import { NO_RECORDS } from './no-records';
+import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../../fixtures/offline/fake-vscode';
+import { NO_RECORDS } from '../../fixtures/offline/no-records';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
+import { on, put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 beforeAll(() => {
   env.language = 'zh-cn';

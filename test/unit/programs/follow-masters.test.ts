@@ -3,7 +3,7 @@ import { MasterFollower } from '../../../src/domain/programs/follow-masters';
 import { TrafficLog } from '../../../src/domain/programs/traffic-log';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { Answer } from '../../../src/domain/snapshot';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const SILENT: Answer = { kind: 'notRunning', since: 0 };
 

@@ -11,9 +11,9 @@ import type { NodeConnection } from '../../../src/redis/connection';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { copyConnectionCode } from '../../../src/ui/commands/access';
 import { openEndpointCommand } from '../../../src/ui/commands/endpoint';
-import { master, observed, replica, topology } from '../domain/observed';
-import { choices, env, notices } from '../fake-vscode';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { choices, env, notices } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);
 

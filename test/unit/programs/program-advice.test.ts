@@ -11,7 +11,7 @@ import { CLUSTER_WATCHDOG, PING_WATCHDOG } from '../../../src/domain/programs/no
 import { adviceFor } from '../../../src/domain/programs/program-advice';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
 import { render } from '../../../src/domain/text';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const hanging = (seen: Partial<ProgramImpact>): ProgramImpact => ({
   ...{ name: 'api', library: '', user: '', host: '127.0.0.1', connections: 1, perSecond: undefined },

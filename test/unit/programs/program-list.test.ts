@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { silentLog } from '../../../src/domain/log';
 import type { Answer } from '../../../src/domain/snapshot';
 import { ProgramList } from '../../../src/monitor/connected-programs';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const DOWN: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
 

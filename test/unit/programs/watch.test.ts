@@ -9,9 +9,9 @@ import { render, text } from '../../../src/domain/text';
 import { Store } from '../../../src/monitor/store';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { watchProgramsCommand } from '../../../src/ui/commands/programs';
-import { master, observed, replica, topology } from '../domain/observed';
-import { statusBarItems } from '../fake-vscode';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { statusBarItems } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);
 

@@ -11,7 +11,7 @@ import { shellScript } from '../../../src/domain/export/shell-script';
 import { configWords } from '../../../src/domain/quoting';
 import { defaultSpec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology } from '../domain/observed';
+import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 import { HOSTILE } from './hostile-values';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { hasDnsQuery } from '../../../src/docker/name-lookups';
 import type { ReplicaFacts } from '../../../src/domain/snapshot';
 import { LookupStalls } from '../../../src/redis/lookup-stalls';
-import { replicaWith } from '../findings/broken';
+import { replicaWith } from '../../fixtures/offline/broken';
 
 const socket = (local: string, remote: string): string => `  12: ${local} ${remote} 07 00000000:00000000\n`;
 const RESOLVER = socket('0B00007F:A1B2', '00000000:0000');

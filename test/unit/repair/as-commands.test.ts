@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { asCommands } from '../../../src/domain/repair-commands';
 import type { Answer, TopologySnapshot } from '../../../src/domain/snapshot';
-import { replication, replicaWith } from '../findings/broken';
+import { replication, replicaWith } from '../../fixtures/offline/broken';
 
 function orphan(replicationId: string, offset: number): Answer {
   const answer = replicaWith(0, {

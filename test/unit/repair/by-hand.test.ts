@@ -5,7 +5,7 @@ import { commandsOf } from '../../../src/domain/repair/by-hand';
 import { planRepair } from '../../../src/domain/repair/plan-repair';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { master, observed, topology } from '../domain/observed';
+import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const client = { docker: ['docker'], options: ['-p', '6380'], user: undefined, needsPassword: false };
 const settings = { dir: '/data', dbfilename: 'dump.rdb' };

@@ -3,7 +3,7 @@ import type { Finding } from '../../../src/domain/findings/rule';
 import { NEVER } from '../../../src/domain/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { checkRepair } from '../../../src/operations/repair/check-repair';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);
 const twoMasters = topology('replication', [observed(0, master()), observed(1, master())]);

@@ -3,8 +3,8 @@ import { repairableFindings } from '../../../src/domain/findings/rule';
 import { planRepair } from '../../../src/domain/repair/plan-repair';
 import { shownStep } from '../../../src/domain/repair/repair-plan';
 import type { ClusterPeer, TopologySnapshot } from '../../../src/domain/snapshot';
-import { master, view } from '../domain/observed';
-import { answering, changed, cluster, findingsOf, saidOf, withConfig } from '../findings/broken';
+import { answering, changed, cluster, findingsOf, saidOf, withConfig } from '../../fixtures/offline/broken';
+import { master, view } from '../../fixtures/offline/observed';
 
 /** The commands of all repairs on offer. */
 const commandsFor = (snapshot: TopologySnapshot): string[] =>

@@ -6,7 +6,7 @@ import type { KeyCounts } from '../../../src/domain/repair/settle-slots';
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 type Owners = Record<string, SlotRange[]>;
 const NONE: KeyCounts = new Map();

@@ -6,7 +6,14 @@ import type { Planned } from '../../../src/domain/repair/repair-plan';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { serversBeside } from '../../../src/domain/topology';
-import { changed, cluster, findingsOf, inContainer, replication, withEvidence } from '../findings/broken';
+import {
+  changed,
+  cluster,
+  findingsOf,
+  inContainer,
+  replication,
+  withEvidence,
+} from '../../fixtures/offline/broken';
 
 /** A cluster in which n1 is listed at an address that it no longer has. */
 const drifted = (change: Partial<ContainerEvidence> = {}) =>

@@ -3,7 +3,7 @@ import { planRepair } from '../../../src/domain/repair/plan-repair';
 import type { Repair } from '../../../src/domain/repair/repair';
 import type { Answer, NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 function having(keys: number, answer: Answer, facts: object = {}): Answer {
   if (answer.kind !== 'data') throw new Error('not a data node');

@@ -13,8 +13,8 @@ import { plan, type RepairStep } from '../../../src/domain/repair/repair-plan';
 import { render, text } from '../../../src/domain/text';
 import * as checks from '../../../src/operations/repair/check-repair';
 import * as repairs from '../../../src/operations/repair/run-repair';
-import { master, observed, replica, topology } from '../domain/observed';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 afterEach(() => void vi.restoreAllMocks());
 

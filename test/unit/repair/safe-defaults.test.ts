@@ -8,7 +8,6 @@ import { type RepairPlan, shownStep } from '../../../src/domain/repair/repair-pl
 import { chooseStrategy, type StrategyChoice, StrategyNeeded } from '../../../src/domain/repair/strategy';
 import type { TopologySnapshot, UnreachableReason } from '../../../src/domain/snapshot';
 import { render, text } from '../../../src/domain/text';
-import { replica } from '../domain/observed';
 import {
   answering,
   changed,
@@ -19,7 +18,8 @@ import {
   sentinelSays,
   stopped,
   watched,
-} from '../findings/broken';
+} from '../../fixtures/offline/broken';
+import { replica } from '../../fixtures/offline/observed';
 
 function planOf(repair: Repair, snapshot: TopologySnapshot, strategy?: StrategyChoice): RepairPlan {
   const plan = chooseStrategy(planRepair(repair, snapshot, new Map()), strategy);

@@ -6,7 +6,7 @@ import { shownStep } from '../../../src/domain/repair/repair-plan';
 import { moveSentinelFile } from '../../../src/domain/repair/sentinels';
 import type { NodeSnapshot, SentinelView } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology } from '../domain/observed';
+import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
 const lines = (planned: Planned): string[] =>
   planned.kind === 'repair'

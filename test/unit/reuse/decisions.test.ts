@@ -7,7 +7,7 @@ import { NEVER } from '../../../src/domain/operation-context';
 import type { NodeHandle } from '../../../src/operations/node-handle';
 import { withoutSecrets } from '../../../src/operations/reuse/read-setup';
 import { assertRunning, assertUnused } from '../../../src/operations/reuse/reset-topology';
-import { changed, replication, stopped } from '../findings/broken';
+import { changed, replication, stopped } from '../../fixtures/offline/broken';
 
 const offerVolume = (name: string, label: string) => ({
   name,

@@ -5,7 +5,7 @@ import { specNow } from '../../../src/domain/scaling/sizes';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { defaultSpec, nodeCount, type Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const room = (count: number, first = 7006) => ({
   addresses: Array.from({ length: count }, (_, i) => `10.0.0.${i + 50}`),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NEVER } from '../../../src/domain/operation-context';
 import { leaverOf, type NodeHandle } from '../../../src/operations/node-handle';
 import { forgetInCluster } from '../../../src/operations/scaling/forget-nodes';
-import { observed } from '../domain/observed';
+import { observed } from '../../fixtures/offline/observed';
 
 test('a stopped node is forgotten though the engine does not tell its address', async () => {
   const stopped = observed(1, { kind: 'notRunning', since: 0 }, { container: { ip: undefined } });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { lastCopyLoss } from '../../../src/domain/scaling/last-copy';
 import type { Answer, MasterFacts } from '../../../src/domain/snapshot';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const DOWN: Answer = { kind: 'notRunning', since: 0 };
 

@@ -3,7 +3,7 @@ import { mayBeAllThatIsLeft, planRemoval } from '../../../src/domain/scaling/pla
 import type { SlotRange } from '../../../src/domain/slots/slot-ranges';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
-import { master, observed, replica, sentinel, topology, view } from '../domain/observed';
+import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const ways = (snapshot: TopologySnapshot, id: string) => {
   const removal = planRemoval(snapshot, id);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { settings } from '../../../src/ui/settings';
-import { configured } from '../fake-vscode';
+import { configured } from '../../fixtures/offline/fake-vscode';
 
 const IGNORE = 'redisTopologyLab.discovery.ignore';
 

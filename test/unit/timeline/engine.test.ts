@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aboutContainer, engineTimelineEvent } from '../../../src/domain/timeline/engine-events';
 import { Timeline } from '../../../src/domain/timeline/timeline';
-import { observed } from '../domain/observed';
+import { observed } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 
 /** What a timeline says after these events of one node, each a second after the other unless told otherwise. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Answer } from '../../../src/domain/snapshot';
 import { ChangeDetector } from '../../../src/domain/timeline/change-detector';
 import { Timeline } from '../../../src/domain/timeline/timeline';
-import { master, observed, replica, topology } from '../domain/observed';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 
 const MACHINES = ['b', 'b', 'a'];

@@ -3,7 +3,7 @@ import type { Answer, NodeSnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { ChangeDetector } from '../../../src/domain/timeline/change-detector';
 import { Timeline } from '../../../src/domain/timeline/timeline';
-import { master, observed, replica, topology, view } from '../domain/observed';
+import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 
 /** Shows a timeline one round of answers after the other, a second apart; gives what it says then. */

@@ -5,7 +5,7 @@ import { aboutContainer, engineTimelineEvent } from '../../../src/domain/timelin
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { sentinelTimelineEvent } from '../../../src/domain/timeline/sentinel-events';
 import { Timeline } from '../../../src/domain/timeline/timeline';
-import { observed, sentinel, topology } from '../domain/observed';
+import { observed, sentinel, topology } from '../../fixtures/offline/observed';
 
 /** A failover after a master was killed, its return, and a manual failover, recorded on real servers. */
 export interface Recording {

@@ -7,7 +7,7 @@ import {
   sentinelTimelineEvent,
 } from '../../../src/domain/timeline/sentinel-events';
 import { Timeline } from '../../../src/domain/timeline/timeline';
-import { observed } from '../domain/observed';
+import { observed } from '../../fixtures/offline/observed';
 import { play, RECORDINGS, read, snapshotOf } from './recorded';
 
 const [first] = RECORDINGS;

@@ -10,10 +10,10 @@ import { Debouncer, EngineClock, Timelines } from '../../../src/monitor/timeline
 import { parseToPage } from '../../../src/protocol';
 import { PageFeed } from '../../../src/ui/panel/page-feed';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
+import { NO_RECORDS } from '../../fixtures/offline/no-records';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { sentinelDrill } from '../../page/snapshots/drill';
 import { cutOff } from '../../page/snapshots/states';
-import { master, observed, replica, topology } from '../domain/observed';
-import { NO_RECORDS } from '../panel/no-records';
 
 beforeEach(() => void vi.useFakeTimers({ now: 1_000_000_000 }));
 afterEach(() => void vi.useRealTimers());

@@ -9,7 +9,7 @@ import { NodeConnection } from '../../../src/redis/connection';
 import { answersTls, probe } from '../../../src/redis/probe';
 import { queryNode } from '../../../src/redis/query-node';
 import { secure, type TlsIdentity, Untrusted } from '../../../src/redis/tls';
-import { observed, topology } from '../domain/observed';
+import { observed, topology } from '../../fixtures/offline/observed';
 
 const ca = newAuthority({ id: '12345678', name: 'theirs' }, Date.now());
 const stranger = newAuthority({ id: '87654321', name: 'other' }, Date.now());

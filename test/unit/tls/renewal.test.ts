@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { authority, newAuthority, renewed } from '../../../src/operations/tls/authority';
-import { changed, container, rulesOf, stopped, watched, withEvidence } from '../findings/broken';
+import { changed, container, rulesOf, stopped, watched, withEvidence } from '../../fixtures/offline/broken';
 
 const DAY_MS = 86_400_000;
 const NOW = Date.UTC(2036, 0, 1);

@@ -10,9 +10,9 @@ import type { TaskDefinition } from '../../../src/ui/commands/topology-files';
 import { applyFile, fileOfTask, performTask, upFromFile } from '../../../src/ui/commands/topology-files';
 import { registerTasks } from '../../../src/ui/tasks';
 import { TopologyCodeLenses } from '../../../src/ui/topology-files';
-import { master, observed, topology } from '../domain/observed';
-import { answers, asked, filesElsewhere, taskProviders, workspace } from '../fake-vscode';
-import { offlineMonitor } from '../monitor/offline-monitor';
+import { answers, asked, filesElsewhere, taskProviders, workspace } from '../../fixtures/offline/fake-vscode';
+import { master, observed, topology } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 const folder = Uri.file('/work').with({ scheme: 'vscode-vfs', authority: 'github' });
 const file = Uri.joinPath(folder, 'orders.redis-topology.json');

@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 import { NEWEST_REDIS, OFFICIAL_IMAGES } from '../../../src/domain/official-images';
 import { defaultSpec, type Shape, USUAL_RIGHTS } from '../../../src/domain/spec';
 import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../../../src/domain/topology-schema';
-import { readText } from '../manifest/project';
+import { readText } from '../../fixtures/offline/project-files';
 
 type Property = z.core.JSONSchema.JSONSchema;
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { TreeView } from 'vscode';
 import { silentLog } from '../../../src/domain/log';
 import { RowKeeper } from '../../../src/ui/tree/row-keeper';
-import { EventEmitter } from '../fake-vscode';
+import { EventEmitter } from '../../fixtures/offline/fake-vscode';
 
 /** A view whose selected row has just been displaced. A real editor cannot be made to refresh late. */
 function displacedRow(id: string) {

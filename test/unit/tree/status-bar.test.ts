@@ -5,9 +5,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { text } from '../../../src/domain/text';
 import type { EngineSessions } from '../../../src/monitor/engine-sessions';
 import { StatusBar } from '../../../src/ui/status-bar';
-import { master, observed, replica, topology } from '../domain/observed';
-import { statusBarItems } from '../fake-vscode';
-import { put, sessionsWith } from '../monitor/unreachable-sessions';
+import { statusBarItems } from '../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
+import { put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 let sessions: EngineSessions;
 let locks: TopologyLocks;

@@ -2,8 +2,16 @@ import { expect, test } from 'vitest';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { type Row, topologyRow } from '../../../src/ui/tree/topology-rows';
-import { master, observed, replica, sentinel, topology } from '../domain/observed';
-import { answering, changed, cluster, replication, replicaWith, stopped, watched } from '../findings/broken';
+import {
+  answering,
+  changed,
+  cluster,
+  replication,
+  replicaWith,
+  stopped,
+  watched,
+} from '../../fixtures/offline/broken';
+import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
 const away = { container: { state: 'exited', status: 'Exited (137)' } } as const;
 const silent = { kind: 'notRunning', since: 1 } as const;

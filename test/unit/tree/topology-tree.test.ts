@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { TopologyTree } from '../../../src/ui/tree/topology-tree';
-import { master, observed, replica, topology } from '../domain/observed';
-import { on, put, sessionsWith } from '../monitor/unreachable-sessions';
+import { master, observed, replica, topology } from '../../fixtures/offline/observed';
+import { on, put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 test('a click on a topology opens its dashboard; one on a node only selects it', () => {
   const sessions = sessionsWith();

@@ -8,7 +8,7 @@ import { firstDraft } from '../../../src/ui/wizard/draft';
 import { askInTurn } from '../../../src/ui/wizard/prompt';
 import type { Correction } from '../../../src/ui/wizard/wizard';
 import { SUMMARY_STEP, wizardSteps } from '../../../src/ui/wizard/wizard';
-import { beginShowing, input, inputsShown } from '../fake-vscode';
+import { beginShowing, input, inputsShown } from '../../fixtures/offline/fake-vscode';
 
 const moved = (spec: Spec): Spec =>
   spec.shape === 'sentinel' ? { ...spec, firstSentinelPort: 26400 } : { ...spec, firstPort: 7010 };

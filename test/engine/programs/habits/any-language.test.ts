@@ -1,8 +1,7 @@
-// @module-tag all
 // @module-tag release
 import { expect, test } from 'vitest';
+import { cli } from '../../../fixtures/command-line';
 import { freePort } from '../../../lab/free-port';
-import { cli } from '../../cli/command-line';
 import { expectToPass, IMAGE } from './compare';
 import { habitCommand } from './habits';
 

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { startTopology } from '../../../../src/cli/library';
 import type { ProgramResult } from '../../../../src/cli/library-types';
+import { cli } from '../../../fixtures/command-line';
+import { quickFailover } from '../../../fixtures/fixture';
 import { freePort } from '../../../lab/free-port';
-import { cli } from '../../cli/command-line';
-import { quickFailover } from '../../create/fixture';
 import { dataClient } from '../own-log';
 import { type Habit, habitCommand, type Language, NO_JOB, OwnLog, startHabit } from './habits';
 

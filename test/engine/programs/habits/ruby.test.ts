@@ -1,4 +1,3 @@
-// @module-tag all
 // @module-tag release
 import { testHabits } from './compare';
 

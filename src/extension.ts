@@ -5,7 +5,7 @@ import type { TopologyLabApi } from './api/types';
 import { endAllTraffic } from './app/running-traffic';
 import { TopologyLocks } from './app/topology-locks';
 import { isLoopback } from './domain/addresses';
-import { errorMessage } from './domain/failure';
+import { errorMessage, Failure } from './domain/failure';
 import { type Log, maskedLog } from './domain/log';
 import { EngineMonitor } from './monitor/engine-monitor';
 import { EngineSession, EngineSessions, Session } from './monitor/engine-sessions';
@@ -50,6 +50,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   const before = process.cpuUsage();
   const channel = window.createOutputChannel('Redis Topology Lab', { log: true });
   const log = maskedLog(channel);
+  applyTimeoutScale();
   const migrations = new Migrations();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
   const sessions = createSessions(context, log, migrations);
@@ -105,6 +106,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
       for (const { monitor } of sessions.all) monitor.discoveryChanged();
     }),
     warnOfOpenPorts(),
+    settings.onTimeoutScaleChange(applyTimeoutScale),
     registerCommands(commandContext, context.extension.packageJSON.contributes.commands),
     keepContextKeys(sessions, migrations, log),
     new StatusBar(sessions, locks),
@@ -165,6 +167,15 @@ const undoInterruptedDrills = (context: CommandContext): (() => void) =>
       .then((deferred) => deferred.undoInterruptedDrills(context))
       .catch((error: unknown) => context.log.error(`interrupted drills: ${errorMessage(error)}`));
   });
+
+function applyTimeoutScale(): void {
+  try {
+    settings.applyTimeoutScale();
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    void window.showErrorMessage(t('{0}. The default time limits apply.', error.what));
+  }
+}
 
 /** Warns when the settings publish ports beyond this machine. */
 export function warnOfOpenPorts(): Disposable {

@@ -7,6 +7,7 @@ import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
 import { NotYet, waitUntil } from '../operations/wait';
+import { scaled } from '../time-limits';
 import type { Application } from './application';
 
 /** How long another process may take to remove the topology, or to make it an ordinary one, ms. */
@@ -27,7 +28,7 @@ export async function keepTopology(
   const engine = await monitor.connect();
   const { lease } = await waitUntil(text('Checking {0}', name), () => tryLease(engine, topology, operation), {
     signal: operation.signal,
-    timeoutMs: MAX_WAIT_MS,
+    timeoutMs: scaled(MAX_WAIT_MS),
   });
   if (!lease) return;
   try {

@@ -6,6 +6,7 @@ import { Cancelled, Failure } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
 import { type Text, text } from '../domain/text';
+import { setScaleFromEnvironment } from '../time-limits';
 import { activityOf } from './activities';
 import { createApplication } from './application';
 import { MAX_TIMER_MS } from './options';
@@ -83,6 +84,13 @@ export async function perform(
 ): Promise<void> {
   const options = command.optsWithGlobals<CommonOptions>();
   const out = new Output({ json: options.json === true, verbose: options.verbose === true });
+  try {
+    setScaleFromEnvironment();
+  } catch (error) {
+    out.failure(error, topology);
+    process.exitCode = MISUSED;
+    return;
+  }
   const app = createApplication({ ...options, discovery, onFallback: () => out.note(FALLBACK) }, out.log);
   // Anything may end an operation: Ctrl-C, a CI system, or the time limit. It then cleans up.
   const interrupted = new AbortController();

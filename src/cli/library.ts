@@ -36,6 +36,7 @@ import { NEVER, type OperationContext } from '../domain/operation-context';
 import { checkedOldConnections } from '../domain/programs/old-connections';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { setScaleFromEnvironment } from '../time-limits';
 import { acceptedFindings } from './accepted-findings';
 import { failureMessage, inCommands } from './advice';
 import { createApplication } from './application';
@@ -73,6 +74,7 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
   const step: OperationContext['step'] = (what) => onStep?.(say(what));
   try {
     return await inWords(async () => {
+      setScaleFromEnvironment();
       if (password !== undefined && typeof password !== 'string')
         throw new Failure(text('“password” must be a string'), {
           next: text('To have a password generated, set “auth” to “password”.'),

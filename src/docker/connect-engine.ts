@@ -2,6 +2,7 @@ import { connect, isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import Dockerode from 'dockerode';
 import { text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import type { Endpoint } from './endpoint';
 import { Connections, Engine, type Route, request } from './engine';
 import { SshRoute } from './ssh-route';
@@ -51,7 +52,7 @@ export function pingEngine(
     const answer = await version({ abortSignal });
     return { version: answer.Version, apiVersion: answer.ApiVersion, os: answer.Os };
   };
-  return request(engine, what, ask, { signal, timeoutMs: 10_000 });
+  return request(engine, what, ask, { signal, timeoutMs: timeLimits.engineCheck });
 }
 
 /**

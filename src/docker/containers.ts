@@ -4,6 +4,7 @@ import { getOrCreate } from '../domain/cache';
 import { Failure, throwIfCancelled } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { type Text, text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import { type ContainerRow, readContainerRow, withSharedNetwork } from './container-row';
 import { type Engine, request } from './engine';
 import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from './engine-errors';
@@ -73,7 +74,7 @@ export async function createContainer(
       const described = await recordFixedAddresses(engine, describe(options), abortSignal);
       return (await engine.docker.createContainer({ ...described, abortSignal })).id;
     },
-    { timeoutMs: 60_000 },
+    { timeoutMs: timeLimits.slowEngine },
   ).catch(async (error: unknown) => {
     if (volume) await removeVolume(engine, volume.name);
     throw error;
@@ -171,7 +172,7 @@ export function stopContainer(
       await c.stop({ t: timeoutSeconds, abortSignal });
     }
   };
-  const timeoutMs = Math.min(30_000 + timeoutSeconds * 1000, MAX_TIMER_MS);
+  const timeoutMs = Math.min(timeLimits.engine + timeoutSeconds * 1000, MAX_TIMER_MS);
   return act(engine, id, what, stop, signal, timeoutMs);
 }
 
@@ -212,7 +213,7 @@ async function act(
   what: Text,
   run: (container: Dockerode.Container, abortSignal: AbortSignal) => Promise<unknown>,
   signal: AbortSignal | undefined,
-  timeoutMs = 30_000,
+  timeoutMs = timeLimits.engine,
 ): Promise<void> {
   const container = engine.docker.getContainer(id);
   try {
@@ -359,7 +360,7 @@ export async function removeContainer(
       await sleep(attempt * 150, undefined, { signal: abortSignal });
     }
   };
-  await request(engine, what, ask, { signal, timeoutMs: 60_000 }).catch(ignoreNotFound);
+  await request(engine, what, ask, { signal, timeoutMs: timeLimits.slowEngine }).catch(ignoreNotFound);
 }
 
 /**

@@ -6,6 +6,7 @@ import type { AbsentMachine, MachineFacts } from '../domain/create/placement';
 import { Emitter } from '../domain/emitter';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
 import type { Text } from '../domain/text';
+import { startTimeout, timeLimits } from '../time-limits';
 import type { Endpoint } from './endpoint';
 import { engineFailure, isHangUp } from './engine-errors';
 
@@ -186,9 +187,6 @@ export class Engine {
   }
 }
 
-/** Time limit for an ordinary request, ms. */
-const ANSWER_WITHIN_MS = 30_000;
-
 /**
  * Sends a request to an engine with a time limit and the caller's signal, and makes its errors readable.
  * `what` is the sentence shown to the user if it fails.
@@ -201,7 +199,7 @@ export async function request<T>(
   options: { signal?: AbortSignal | undefined; timeoutMs?: number } = {},
 ): Promise<T> {
   try {
-    return await within(options.timeoutMs ?? ANSWER_WITHIN_MS, options.signal, run);
+    return await within(options.timeoutMs ?? timeLimits.engine, options.signal, run);
   } catch (error) {
     if (error instanceof Cancelled || error instanceof Failure) throw error;
     throw await engine.failure(what, error);
@@ -214,24 +212,6 @@ export class TimedOut extends Error {
   constructor(milliseconds: number) {
     super(`no reply within ${milliseconds / 1000} s`);
   }
-}
-
-/** If a timer fires this late, our own process was suspended or the machine slept. ms */
-const LATE_MS = 1000;
-
-/**
- * Calls `onTimeout` after a time limit. If this machine sleeps meanwhile, the limit starts again when it wakes up: until
- * then, no reply could arrive.
- * @returns stops the timer
- */
-export function startTimeout(milliseconds: number, onTimeout: () => void): () => void {
-  let timer: NodeJS.Timeout;
-  const start = (): void => {
-    const due = performance.now() + milliseconds;
-    timer = setTimeout(() => (performance.now() > due + LATE_MS ? start() : onTimeout()), milliseconds);
-  };
-  start();
-  return () => clearTimeout(timer);
 }
 
 /**

@@ -5,6 +5,7 @@ import type Dockerode from 'dockerode';
 import { isError } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { type Text, text } from '../domain/text';
+import { withTimeout } from '../time-limits';
 import { Demultiplexer, SocketLike, type Source, saysNotRun } from './demux';
 import { type Engine, request } from './engine';
 import { engineWords } from './engine-errors';
@@ -207,10 +208,11 @@ export async function execCommands(
   timeoutMs: number,
 ): Promise<string> {
   const stream = await openExec(engine, id, cmd, { timeoutMs });
-  addAbortSignal(AbortSignal.timeout(timeoutMs), stream);
   stream.write(commands.map((line) => `${line}\n`).join(''));
   const said: Buffer[] = [];
-  for await (const piece of stream) said.push(piece);
+  await withTimeout(timeoutMs, async (timeout) => {
+    for await (const piece of addAbortSignal(timeout, stream)) said.push(piece);
+  });
   return Buffer.concat(said).toString();
 }
 

@@ -5,14 +5,12 @@ import { DATA_DIR } from '../domain/create/plan-topology';
 import { throwIfCancelled } from '../domain/failure';
 import { shortContainerId } from '../domain/format';
 import { text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import { listHelperContainers, removeContainer, startContainer } from './containers';
 import { Demultiplexer } from './demux';
 import { type Engine, request } from './engine';
 import { isAlreadyDone, isNotFound, isRefusal } from './engine-errors';
 import { LABEL } from './labels';
-
-/** Time limit for a program that is expected to exit at once, ms. */
-const WITHIN_MS = 30_000;
 
 /**
  * Runs a short program from an image in a temporary container without network access.
@@ -64,7 +62,7 @@ export async function runOnce(
   try {
     return await request(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), {
       signal,
-      timeoutMs: WITHIN_MS,
+      timeoutMs: timeLimits.engine,
     });
   } finally {
     await removeContainer(engine, id);

@@ -1,5 +1,5 @@
+import { timeLimits } from '../time-limits';
 import { LABEL } from './labels';
-import { LAPSE_MS } from './lease';
 import type { VolumeRow } from './volumes';
 import { isOwnWork } from './work-lease';
 
@@ -62,7 +62,7 @@ export class LeaseWatch {
     if (isOwnWork(name)) return 'alive';
     const lease = this.#leases.get(name);
     if (!lease) return 'gone';
-    if (lease.renewedAfter !== undefined && this.#now - lease.renewedAfter < LAPSE_MS) return 'alive';
-    return this.#now - lease.renewedBefore < LAPSE_MS ? 'unsure' : 'gone';
+    if (lease.renewedAfter !== undefined && this.#now - lease.renewedAfter < timeLimits.lease) return 'alive';
+    return this.#now - lease.renewedBefore < timeLimits.lease ? 'unsure' : 'gone';
   }
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { Failure, throwIfCancelled } from '../domain/failure';
 import { text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import type { Engine } from './engine';
 import { LABEL } from './labels';
 import { createVolume, listLeaseVolumes, removeVolume } from './volumes';
@@ -8,23 +9,17 @@ import { createVolume, listLeaseVolumes, removeVolume } from './volumes';
 /** How the names of the volumes begin that represent leases. */
 export const LEASE_VOLUME = 'redis-topology-lab-lease-';
 
-/** How often a holder shows that it is alive, ms. */
-const RENEW_MS = 2000;
-
 /**
- * A holder that shows no change in this many checks is considered dead. Counting checks instead of time is safe even if
- * the observer itself was suspended.
+ * How often a holder shows that it is alive, ms. Like {@link SURE_MS}, this never scales: other processes, of any version
+ * and with any factor, may take over after the unscaled `timeLimits.lease`. A factor only makes us wait longer for them.
  */
-const LOOKS = 16;
+const RENEW_MS = 2000;
 
 const LOOK_MS = 500;
 
-/** A lease that is not renewed for this long has lapsed, ms. */
-export const LAPSE_MS = LOOKS * LOOK_MS;
-
 /**
- * For this long after a renewal, the holder can rely on the lease without asking the engine. This is less than all
- * checks take together, so that work begun at the last moment is finished before anyone takes over. ms
+ * For this long after a renewal, the holder can rely on the lease without asking the engine. This is less than anyone
+ * waits for it, so that work begun at the last moment is finished before anyone takes over. ms
  */
 const SURE_MS = 5000;
 
@@ -109,7 +104,8 @@ async function untilDead(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const before = namesOf(present);
-  for (let look = 1; look <= LOOKS; look++) {
+  // Counting checks instead of time is safe even if this process is suspended meanwhile.
+  for (let look = 0; look * LOOK_MS < timeLimits.lease; look++) {
     await sleep(LOOK_MS);
     throwIfCancelled(signal);
     const now = await listLeaseVolumes(engine, name, signal);

@@ -1,10 +1,9 @@
+import { timeLimits } from '../time-limits';
 import type { Engine } from './engine';
 import { exec } from './exec';
 import { DOCKER_DNS } from './ports';
 
 // Redis looks host names up in its main thread, and answers nobody meanwhile.
-
-const EXEC_MS = 5000;
 
 /** Covers the second for which a replica answers between two lookups. */
 const SAMPLE_SOCKETS =
@@ -12,7 +11,7 @@ const SAMPLE_SOCKETS =
 
 /** Whether a program in a container is waiting for a DNS server. Takes about a second. @throws Failure */
 export async function isWaitingForDns(engine: Engine, id: string): Promise<boolean> {
-  const { stdout } = await exec(engine, id, ['sh', '-c', SAMPLE_SOCKETS], { timeoutMs: EXEC_MS });
+  const { stdout } = await exec(engine, id, ['sh', '-c', SAMPLE_SOCKETS], { timeoutMs: timeLimits.exec });
   return hasDnsQuery(stdout);
 }
 
@@ -51,7 +50,9 @@ export async function wouldLookupBlock(
   id: string,
   name: string,
 ): Promise<boolean | undefined> {
-  const { exitCode } = await exec(engine, id, ['sh', '-c', TIME_LOOKUP, 'sh', name], { timeoutMs: EXEC_MS });
+  const { exitCode } = await exec(engine, id, ['sh', '-c', TIME_LOOKUP, 'sh', name], {
+    timeoutMs: timeLimits.exec,
+  });
   // The codes of timeout in coreutils and in BusyBox.
   if (exitCode === 124 || exitCode === 143) return true;
   // Found, or not found by bash or getent. Higher codes mean that a program is missing.

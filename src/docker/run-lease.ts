@@ -9,6 +9,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { scaled } from '../time-limits';
 import type { ContainerRow } from './container-row';
 import { listHelperContainers } from './containers';
 import type { Engine } from './engine';
@@ -120,7 +121,7 @@ export async function takeOverRunLease(
   // Without renewals, which earlier versions do not make, the pin alone has to tell.
   if (pin?.state === 'connected' || (pin?.state === 'starting' && renewals.length === 0))
     throw new LeaseTaken(RUN_HOLDER);
-  if (pin && renewals.length === 0) await sleep(RECONNECT_MS);
+  if (pin && renewals.length === 0) await sleep(scaled(RECONNECT_MS));
   const lease = await takeLease(engine, name, holder, options);
   try {
     if ((await readPins(engine)).get(topology)?.state === 'connected') throw new LeaseTaken(RUN_HOLDER);

@@ -4,6 +4,7 @@ import { machineOf } from '../domain/addresses';
 import { errorMessage, Failure } from '../domain/failure';
 import { NEVER } from '../domain/operation-context';
 import { text } from '../domain/text';
+import { scaled } from '../time-limits';
 import type { ListedContainer } from './container-row';
 import { type Engine, within } from './engine';
 import { engineTrouble } from './engine-errors';
@@ -119,7 +120,7 @@ export class Machine {
  */
 export async function swarmSize(engine: Promise<Engine>): Promise<number> {
   const ask = async (signal: AbortSignal): Promise<SwarmInfo> => readInfo(await engine, signal);
-  const info = await within(SIZE_WITHIN_MS, undefined, ask);
+  const info = await within(scaled(SIZE_WITHIN_MS), undefined, ask);
   return info.Swarm?.Nodes ?? 0;
 }
 
@@ -159,7 +160,7 @@ export interface Member {
 /** All members of the Swarm that an engine manages; none if it does not say so in time. */
 export function listMembers({ docker }: Engine, signal?: AbortSignal): Promise<Member[]> {
   const ask = (abortSignal: AbortSignal): Promise<Member[]> => docker.listNodes({ abortSignal });
-  return within(LISTS_WITHIN_MS, signal, ask).catch(() => []);
+  return within(scaled(LISTS_WITHIN_MS), signal, ask).catch(() => []);
 }
 
 const LISTS_WITHIN_MS = 2000;
@@ -182,7 +183,7 @@ export async function findMachines(
       await engine.ping(abortSignal);
       return readInfo(engine, abortSignal);
     };
-    return { engine, info: await within(FOUND_WITHIN_MS, signal, ask) };
+    return { engine, info: await within(scaled(FOUND_WITHIN_MS), signal, ask) };
   });
   const outcomes = await Promise.allSettled(asked);
   const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));

@@ -2,15 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import { Failure } from '../domain/failure';
 import { text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import type { ListedContainer } from './container-row';
 import { engineTrouble, engineWords, isNotFound } from './engine-errors';
 import { LABEL } from './labels';
 import { LEASE_VOLUME } from './lease';
 import { lastEighth } from './networks';
 import { type Call, GET, type Machine } from './swarm-machines';
-
-/** How long a machine may take to answer a question that concerns all of them, ms. */
-const ANSWERS_WITHIN_MS = 10_000;
 
 /** How long a machine may take to report a removed container, ms. After a manager's restart it must reconnect first. */
 const DETACHED_WITHIN_MS = 25_000;
@@ -70,7 +68,7 @@ export class Router {
     const outcomes = await Promise.allSettled(
       this.machines.map(async (machine) => ({
         machine,
-        answer: (await machine.ask(call, ANSWERS_WITHIN_MS)) as T,
+        answer: (await machine.ask(call, timeLimits.engineCheck)) as T,
       })),
     );
     const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));

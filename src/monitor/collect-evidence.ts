@@ -41,6 +41,7 @@ import { areWritesPaused, askMissingCommands, passwordFingerprint } from '../red
 import { askDataEvidence, askSentinelEvidence, countKeysIn } from '../redis/query-evidence';
 import { askStrandedKeys } from '../redis/query-stranded-keys';
 import { ServerError } from '../redis/reply';
+import { timeLimits } from '../time-limits';
 import { clientEvidence } from './client-evidence';
 import { directivesIn } from './discovery/configuration';
 import { readStartup } from './discovery/startup';
@@ -268,8 +269,6 @@ async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean 
   return reachable;
 }
 
-const ANNOUNCED_MS = 3000;
-
 /**
  * What is found at the address to which a cluster node sends clients, or undefined if it may be the node itself. It is
  * tried from this machine and from another container, and one success is enough. No password is sent to an unknown
@@ -292,7 +291,7 @@ async function misannounced(
   ]) {
     const connection = new NodeConnection({ key, name, ...(tls && { tls }), ...way });
     try {
-      const found = await connection.run(['CLUSTER', 'MYID'], ANNOUNCED_MS);
+      const found = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
       if (found === id) return undefined;
       met.push(`CLUSTER MYID ${found}`);
     } catch (error) {

@@ -28,9 +28,6 @@ import { Store } from './store';
 /** How often to list everything again in case an event was lost, ms. */
 const SAFETY_MS = 60_000;
 
-/** A node that does not answer within this time is shown as unreachable, ms. */
-const ANSWER_MS = 1500;
-
 /** An engine and everything on it: connects, watches events, polls nodes, and keeps the store current. */
 export class EngineMonitor implements Provisioner {
   readonly store = new Store();
@@ -65,7 +62,6 @@ export class EngineMonitor implements Provisioner {
       connectionTo: (nodeId) => this.#connection(nodeId),
       now: this.now,
       intervalMs: options.intervalMs ?? (() => 1000),
-      timeoutMs: ANSWER_MS,
       onFoundAnswer: (node, answer) => this.discovery.took(node, answer),
       onSilence: (node) => this.#onSilence(node),
     });
@@ -75,7 +71,6 @@ export class EngineMonitor implements Provisioner {
       settings: options.discovery ?? (() => NO_DISCOVERY),
       log: this.log,
       now: this.now,
-      timeoutMs: ANSWER_MS,
       onChange: () => this.#listing.soon(),
     });
     this.credentials = new Credentials({

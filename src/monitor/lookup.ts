@@ -1,5 +1,6 @@
 import { Failure } from '../domain/failure';
 import { text } from '../domain/text';
+import { scaled } from '../time-limits';
 import type { EngineSession, EngineSessions, TopologyLocation } from './engine-sessions';
 
 /** Finds an engine by its context or address, or else by its name. @throws Failure that names the known engines */
@@ -22,7 +23,7 @@ export async function refreshAll({ all }: EngineSessions): Promise<void> {
   const outcomes = await Promise.allSettled(
     all.map(async ({ monitor }) => {
       await monitor.relist();
-      if (await monitor.discovery.settle(DISCOVERY_MS, 'all')) await monitor.relist();
+      if (await monitor.discovery.settle(scaled(DISCOVERY_MS), 'all')) await monitor.relist();
     }),
   );
   const failures = outcomes.flatMap((one) => (one.status === 'rejected' ? [one.reason as unknown] : []));

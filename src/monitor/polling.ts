@@ -6,6 +6,7 @@ import { masterNameOf } from '../domain/spec';
 import { containerOf } from '../domain/topology';
 import type { NodeConnection } from '../redis/connection';
 import { queryNode, type ServerKind } from '../redis/query-node';
+import { timeLimits } from '../time-limits';
 import type { Store } from './store';
 import { Viewers } from './viewers';
 
@@ -15,8 +16,6 @@ interface PollingOptions {
   readonly now: () => number;
   /** Time between rounds, ms. */
   readonly intervalMs: () => number;
-  /** How long a node may take to answer, ms. */
-  readonly timeoutMs: number;
   /** Called for each answer of a discovered node. A sentinel's answer includes all of its masters. */
   readonly onFoundAnswer?: (node: NodeSnapshot, answer: Answer) => void;
   /** Called when a node no longer answers, after the store has been updated. */
@@ -103,8 +102,7 @@ export class Polling {
     if (asking) return asking;
     const connection = isAsked(node.container) && this.#options.connectionTo(node.id);
     if (!connection) return Promise.resolve();
-    const { now, timeoutMs } = this.#options;
-    const asked = queryNode(connection, kindOf(topology, node), now, timeoutMs)
+    const asked = queryNode(connection, kindOf(topology, node), this.#options.now, timeLimits.poll)
       .then((answer) => this.#take(topology, node, answer))
       .finally(() => this.#outstanding.delete(node.id));
     this.#outstanding.set(node.id, asked);

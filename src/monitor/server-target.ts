@@ -8,6 +8,7 @@ import type { ContainerFacts, NodeSnapshot } from '../domain/snapshot';
 import type { Target } from '../redis/dial';
 import { RouteProofs } from '../redis/route-proofs';
 import type { TlsIdentity } from '../redis/tls';
+import { timeLimits } from '../time-limits';
 
 /** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
 const proofsOf = oncePer((_: Engine) => new RouteProofs());
@@ -71,9 +72,6 @@ function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | unde
   return isLoopback(sharedNetwork.ip ?? '') ? undefined : sharedNetwork.ip;
 }
 
-/** How long the server's own client may take, ms. */
-const CLIENT_MS = 5000;
-
 async function askOwnClient(
   engine: Engine,
   id: string,
@@ -81,7 +79,7 @@ async function askOwnClient(
   commands: readonly string[],
 ): Promise<string> {
   const ask = (program: string) =>
-    execCommands(engine, id, [program, '-p', String(port)], [...commands, 'exit'], CLIENT_MS);
+    execCommands(engine, id, [program, '-p', String(port)], [...commands, 'exit'], timeLimits.exec);
   return ask('redis-cli').catch(() => ask('valkey-cli'));
 }
 

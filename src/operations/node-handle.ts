@@ -172,7 +172,7 @@ export async function connectNodes(
  * @throws NoRoute, NoReply, ServerError
  */
 export async function openConnections(actors: readonly FailoverNode[]): Promise<void> {
-  await Promise.all(actors.map((a) => a.connection.run(['PING'], 3000)));
+  await Promise.all(actors.map((a) => a.connection.run(['PING'])));
 }
 
 /** A node that is being removed: how its peers know it, and what it leaves behind on the engine. */

@@ -6,9 +6,7 @@ import type { Persistence } from '../domain/spec';
 import { failsToAppend } from '../domain/take-down/master-data';
 import { readStartup } from '../monitor/discovery/startup';
 import type { NodeControl, ServerAccess } from '../monitor/roles';
-
-/** A server that does not reply within this time is judged by its configuration file, ms. */
-const ANSWER_MS = 1500;
+import { timeLimits } from '../time-limits';
 
 /** What a server writes to disk while it runs. */
 interface Written {
@@ -62,7 +60,7 @@ async function writtenNow(monitor: ServerAccess, { id, name }: NodeSnapshot): Pr
     const connection = await monitor.connectionTo(id);
     const replies = await connection.batch(
       [...['appendonly', 'save'].map((setting) => ['CONFIG', 'GET', setting]), ['INFO', 'persistence']],
-      ANSWER_MS,
+      timeLimits.poll,
     );
     const [appendOnly, save] = [fieldsOf(replies[0])?.get('appendonly'), fieldsOf(replies[1])?.get('save')];
     if (appendOnly === undefined || save === undefined) return undefined;

@@ -2,13 +2,12 @@ import { NEVER } from '../domain/operation-context';
 import { parseInfo } from '../domain/parse/info';
 import { type Memory, memoryOf } from '../domain/room';
 import type { NodeConnection } from '../redis/connection';
+import { timeLimits } from '../time-limits';
 import { rest } from './wait';
-
-const ANSWER_MS = 10_000;
 
 /** @throws NoRoute, NoReply, ServerError */
 export async function readMemory(connection: NodeConnection): Promise<Memory> {
-  return memoryOf(parseInfo(String(await connection.run(['INFO'], ANSWER_MS))));
+  return memoryOf(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
 }
 
 /** A cache that clients keep filling never stops evicting. In ms. */

@@ -2,6 +2,7 @@ import { fieldsOf } from '../domain/parse/sentinel';
 import { aclCommands, differingSettings, parseUsers, type ServerSettings } from '../domain/server-settings';
 import type { NodeConnection } from '../redis/connection';
 import { isLoading, ServerError } from '../redis/reply';
+import { timeLimits } from '../time-limits';
 
 type ServerKind = 'data' | 'sentinel';
 
@@ -9,9 +10,6 @@ const CONFIG: Readonly<Record<ServerKind, readonly string[]>> = {
   data: ['CONFIG'],
   sentinel: ['SENTINEL', 'CONFIG'],
 };
-
-/** Turning on the append-only file forks, and a sentinel writes its file after each change. In ms. */
-const APPLY_MS = 15_000;
 
 /** Reads the settings and ACL users that a server has now. @throws NoRoute, NoReply; ServerError while it loads */
 export async function readSettings(
@@ -59,7 +57,7 @@ export async function applySettings(
   const commands = await pending();
   if (commands.size === 0) return { changed: [], refused: [] };
   const names = [...commands.keys()];
-  const replies = await connection.batch([...commands.values()], APPLY_MS);
+  const replies = await connection.batch([...commands.values()], timeLimits.stalledReply);
   const left = await pending();
   return {
     changed: names.filter((name) => !left.has(name)),

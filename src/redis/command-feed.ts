@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { ListedClient } from '../domain/parse/client-list';
 import { type MonitoredCommand, withoutArguments } from '../domain/parse/monitor';
+import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { MonitorParser } from './monitor-parser';
 import { openClient } from './open-client';
@@ -12,8 +13,6 @@ export interface FeedListener {
   /** The server's clients: before the first command, and after each {@link CommandFeed.listClients}. */
   onClients(clients: readonly ListedClient[]): void;
 }
-
-const ANSWER_MS = 2000;
 
 /** Enough for a command's name and first argument. */
 const MAX_COMMAND_BYTES = 200;
@@ -38,15 +37,15 @@ export class CommandFeed {
 
   /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
   static async open(target: Target, listener: FeedListener): Promise<CommandFeed> {
-    const { redis, stream } = await openClient(target, ANSWER_MS);
+    const { redis, stream } = await openClient(target, timeLimits.reply);
     try {
-      const [seconds, micros] = await within(ANSWER_MS, redis.time());
+      const [seconds, micros] = await within(timeLimits.reply, redis.time());
       const feed = new CommandFeed(
         stream,
         listener,
         Number(seconds) * 1000 + Number(micros) / 1000 - Date.now(),
       );
-      await within(ANSWER_MS, feed.#start());
+      await within(timeLimits.reply, feed.#start());
       return feed;
     } catch (error) {
       stream.destroy();

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import type { ChainableCommander } from 'ioredis';
 import pLimit from 'p-limit';
+import { timeLimits } from '../time-limits';
 import type { RouteName, Target } from './dial';
 import { LookupStalls, MAX_LOOKUP_MS } from './lookup-stalls';
 import { type Client, openClient } from './open-client';
@@ -55,7 +56,7 @@ export class NodeConnection {
   }
 
   /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
-  async run(args: readonly string[], timeoutMs = 3000): Promise<Reply> {
+  async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<Reply> {
     const [reply] = await this.batch([args], timeoutMs);
     if (reply instanceof ServerError) throw reply;
     return reply ?? null;
@@ -65,7 +66,10 @@ export class NodeConnection {
    * Sends several commands in one pipeline. A command that the server refuses yields a ServerError in its place.
    * @throws NoRoute, NoReply
    */
-  async batch(commands: readonly (readonly string[])[], timeoutMs = 3000): Promise<(Reply | ServerError)[]> {
+  async batch(
+    commands: readonly (readonly string[])[],
+    timeoutMs = timeLimits.reply,
+  ): Promise<(Reply | ServerError)[]> {
     const client = await this.#open(timeoutMs);
     const pipeline = client.redis.pipeline();
     for (const [name = '', ...args] of commands) pipeline.call(name, ...args);
@@ -78,7 +82,7 @@ export class NodeConnection {
    */
   async batchBytes(
     commands: readonly (readonly (string | Buffer)[])[],
-    timeoutMs = 3000,
+    timeoutMs = timeLimits.reply,
   ): Promise<(BytesReply | ServerError)[]> {
     const client = await this.#open(timeoutMs);
     const pipeline = client.redis.pipeline();

@@ -4,12 +4,11 @@ import type { TypedReply } from '../domain/console/print-reply';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
 import { OWN_CLIENT_NAME } from '../domain/parse/client-list';
 import { text } from '../domain/text';
+import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { openClient } from './open-client';
 import { ConnectionLost, isReplyError, ServerError, within } from './reply';
 import { type ReadReply, ReplyReader } from './reply-reader';
-
-const OPEN_MS = 3000;
 
 /** A connection for a user's own commands, which may take any time and may change the connection's state. */
 export class ConsoleConnection {
@@ -62,14 +61,14 @@ export class ConsoleConnection {
       );
     }
     const named = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
-    const { redis, stream } = await openClient(named, OPEN_MS).catch((error: unknown) => {
+    const { redis, stream } = await openClient(named, timeLimits.reply).catch((error: unknown) => {
       // The user may know the password that we do not.
       if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
-      return openClient({ ...named, login: async () => undefined }, OPEN_MS);
+      return openClient({ ...named, login: async () => undefined }, timeLimits.reply);
     });
     try {
       // After this reply, none is outstanding. A server that refuses PING will tell the user why.
-      await within(OPEN_MS, this.#database === 0 ? redis.ping() : redis.select(this.#database));
+      await within(timeLimits.reply, this.#database === 0 ? redis.ping() : redis.select(this.#database));
     } catch (error) {
       if (!isReplyError(error) || this.#database !== 0) {
         if (isReplyError(error)) this.#database = 0;

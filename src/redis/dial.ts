@@ -5,12 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../domain/failure';
 import type { Login } from '../domain/secrets';
 import type { Place } from '../domain/server-url';
+import { startTimeout, timeLimits } from '../time-limits';
 import type { RouteProofs } from './route-proofs';
-import { startTimeout } from './timeout';
 import type { TlsIdentity } from './tls';
-
-/** If a TCP connect gets no reply, the kernel retries after a second. A new attempt is faster. */
-const TCP_CONNECT_MS = 1000;
 
 /** Why a route did not lead to the server. */
 export interface FailedRoute {
@@ -45,7 +42,7 @@ export class NoRoute extends Error {
 }
 
 /** Opens a TCP stream, or rejects with the cause within `timeoutMs`. */
-export function dialTcp(host: string, port: number, timeoutMs = TCP_CONNECT_MS): Promise<Duplex> {
+export function dialTcp(host: string, port: number, timeoutMs = timeLimits.connect): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, noDelay: true });
     const stopTimeout = startTimeout(timeoutMs, () => {

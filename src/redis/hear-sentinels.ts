@@ -1,4 +1,5 @@
 import type { Place } from '../domain/server-url';
+import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { openClient } from './open-client';
 import { isReplyError, within } from './reply';
@@ -19,9 +20,9 @@ export interface HeardSentinel extends Place {
  * @throws as openClient
  */
 export async function hearSentinels(target: Target): Promise<HeardSentinel[] | undefined> {
-  const { redis } = await openClient(target, LISTEN_MS);
+  const { redis } = await openClient(target, timeLimits.reply);
   const unlessRefused = <T>(reply: Promise<T>): Promise<T | undefined> =>
-    within(LISTEN_MS, reply).catch((error: unknown) => {
+    within(timeLimits.reply, reply).catch((error: unknown) => {
       if (isReplyError(error)) return undefined;
       throw error;
     });

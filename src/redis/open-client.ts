@@ -4,6 +4,7 @@ import { errorMessage, Failure } from '../domain/failure';
 import { OWN_CLIENT_NAME } from '../domain/parse/client-list';
 import { configWord } from '../domain/quoting';
 import type { Login } from '../domain/secrets';
+import { timeLimits } from '../time-limits';
 import {
   type DirectRoute,
   directRoutes,
@@ -17,12 +18,6 @@ import {
 import { isReplyError, NoReply, NotRedis, ServerError, within } from './reply';
 import { leadsTo, type RouteProofs } from './route-proofs';
 import { isUntrusted, secure, type TlsIdentity } from './tls';
-
-/**
- * Time limit for the TLS handshake, and the shortest one for replies over the tunnel, where every byte is slow. A
- * server that accepts the connection but stays silent is as good as none. ms
- */
-const HANDSHAKE_MS = 5000;
 
 /** The replies of a server without a password to AUTH (redis/src/acl.c, authCommand; before 6.0 networking.c). */
 const WANTS_NONE = /without any password configured|no password is set/;
@@ -49,7 +44,7 @@ class RouteFailed extends Error {
 /**
  * Opens a client over the first route that leads to the server. A direct route is used only once it is proven to lead
  * to this server and no other; until then, the tunnel is used.
- * @param timeoutMs how long each reply may take, ms; over the tunnel at least five seconds
+ * @param timeoutMs how long each reply may take, ms; over the tunnel at least `timeLimits.handshake`
  * @throws NoRoute, NoReply, NotRedis, ServerError; Failure if the login or the certificates for TLS are not available
  */
 export async function openClient(target: Target, timeoutMs: number): Promise<Client> {
@@ -192,7 +187,7 @@ async function whyDoubtful(target: Target, route: DirectRoute): Promise<FailedRo
 
 async function openSecured({ target, identity }: Entrance, route: DirectRoute | 'tunnel'): Promise<Duplex> {
   const stream = await openRoute(target, route);
-  return identity ? secure(stream, identity, HANDSHAKE_MS) : stream;
+  return identity ? secure(stream, identity, timeLimits.handshake) : stream;
 }
 
 /**
@@ -202,7 +197,8 @@ async function openSecured({ target, identity }: Entrance, route: DirectRoute | 
 async function enter(entrance: Entrance, route: DirectRoute | 'tunnel'): Promise<Client> {
   const { target } = entrance;
   const name = route === 'tunnel' ? route : route.route;
-  const timeoutMs = route === 'tunnel' ? Math.max(entrance.timeoutMs, HANDSHAKE_MS) : entrance.timeoutMs;
+  const timeoutMs =
+    route === 'tunnel' ? Math.max(entrance.timeoutMs, timeLimits.handshake) : entrance.timeoutMs;
   const stream = await openSecured(entrance, route).catch((error: unknown) => {
     throw new RouteFailed(failedRoute(name, error), error);
   });

@@ -1,4 +1,5 @@
 import { Failure } from '../domain/failure';
+import { timeLimits } from '../time-limits';
 import type { NodeConnection } from './connection';
 import { dial, NoRoute, type Target } from './dial';
 import { ConnectionLost, NoReply, ServerError } from './reply';
@@ -37,16 +38,14 @@ export async function probe(connection: NodeConnection, timeoutMs: number): Prom
   }
 }
 
-/** A server without TLS takes the greeting for the start of a command and waits silently for the rest. ms */
-const GREETED_MS = 1500;
-
 /**
  * Whether the other side answers a TLS greeting within 1.5 s, over the first route that leads there. Nothing else is
  * sent: no authority is trusted, so the handshake ends after the greeting. Never throws.
  */
 export async function answersTls(target: Target): Promise<boolean> {
   try {
-    (await secure(await dial(target), { authority: NOBODY }, GREETED_MS)).destroy();
+    // A server without TLS takes the greeting for the start of a command and waits silently for the rest.
+    (await secure(await dial(target), { authority: NOBODY }, timeLimits.poll)).destroy();
     return true;
   } catch (error) {
     return isUntrusted(error);

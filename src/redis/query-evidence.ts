@@ -10,13 +10,11 @@ import {
 } from '../domain/evidence';
 import { parseInfo } from '../domain/parse/info';
 import { fieldsOf } from '../domain/parse/sentinel';
+import { timeLimits } from '../time-limits';
 import type { NodeConnection } from './connection';
 import { accessIn, askDeniedCommands, passwordFingerprint } from './query-access';
 import { ACL_LOG, aclLogIn, askSentinelUsers, errorCountsIn } from './query-records';
 import { ServerError } from './reply';
-
-/** Time limit per node, ms. Nothing waits for this result, but it shares its connection with regular polling. */
-const ANSWER_MS = 3000;
 
 type AccessEvidence = Pick<NodeEvidence, 'access' | 'deniedCommands' | 'sentinelUsers' | 'aclLog' | 'errors'>;
 
@@ -53,7 +51,7 @@ interface DataEvidence
 export async function askDataEvidence(connection: NodeConnection, now: () => number): Promise<DataEvidence> {
   const [info, reply, acl, modules, aclLog] = await connection.batch(
     [['INFO'], ['CONFIG', 'GET', '*'], ['ACL', 'LIST'], ['MODULE', 'LIST'], ACL_LOG],
-    ANSWER_MS,
+    timeLimits.reply,
   );
   if (info instanceof ServerError) throw info;
   const fields = parseInfo(String(info));
@@ -147,7 +145,7 @@ interface SentinelEvidence extends AccessEvidence {
 export async function askSentinelEvidence(connection: NodeConnection): Promise<SentinelEvidence> {
   const [info, masters, acl, aclLog] = await connection.batch(
     [['INFO'], ['SENTINEL', 'MASTERS'], ['ACL', 'LIST'], ACL_LOG],
-    ANSWER_MS,
+    timeLimits.reply,
   );
   if (info instanceof ServerError) throw info;
   const monitored = (Array.isArray(masters) ? masters : []).flatMap((reply): MonitoredEvidence[] => {
@@ -179,7 +177,7 @@ export async function askSentinelEvidence(connection: NodeConnection): Promise<S
 /** How many keys a cluster node holds in each of the slots. Empty slots are omitted. @throws NoRoute, NoReply */
 export async function countKeysIn(connection: NodeConnection, slots: readonly number[]): Promise<SlotKeys[]> {
   if (slots.length === 0) return [];
-  const counts = sumOf(await countSlotKeys(connection, slots, ANSWER_MS));
+  const counts = sumOf(await countSlotKeys(connection, slots, timeLimits.reply));
   return slots.flatMap((slot, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
 }
 

@@ -5,13 +5,12 @@ import { type KeyPositions, keyPositions, keysOf, wordsOf } from '../domain/clus
 import { ServerTraffic } from '../domain/cluster-check/server-traffic';
 import { parseInfo } from '../domain/parse/info';
 import type { SentCommand } from '../domain/parse/monitor';
+import { timeLimits } from '../time-limits';
 import { NodeConnection } from './connection';
 import type { Target } from './dial';
 import { type MonitorEvent, MonitorParser } from './monitor-parser';
 import { openClient } from './open-client';
 import { ConnectionLost, NoReply, ServerError, within } from './reply';
-
-const ANSWER_MS = 15_000;
 
 /** How often the server lists its clients, which names them and shows which are gone. */
 const LIST_EVERY_MS = 1000;
@@ -58,12 +57,12 @@ export class Recorder {
     const connection = new NodeConnection(target);
     let recorder: Recorder | undefined;
     try {
-      const positions = keyPositions(await connection.run(['COMMAND'], ANSWER_MS));
-      const info = parseInfo(String(await connection.run(['INFO', 'server'], ANSWER_MS)));
+      const positions = keyPositions(await connection.run(['COMMAND'], timeLimits.stalledReply));
+      const info = parseInfo(String(await connection.run(['INFO', 'server'], timeLimits.stalledReply)));
       const version = Number.parseFloat(info.get('valkey_version') ?? info.get('redis_version') ?? '');
-      const { redis, stream } = await openClient(target, ANSWER_MS);
+      const { redis, stream } = await openClient(target, timeLimits.stalledReply);
       // The client must have all its replies before the stream is taken from it.
-      await within(ANSWER_MS, redis.ping()).catch((error: unknown) => {
+      await within(timeLimits.stalledReply, redis.ping()).catch((error: unknown) => {
         stream.destroy();
         throw error;
       });
@@ -105,7 +104,7 @@ export class Recorder {
     const replied = Promise.race([this.ended, new Promise((resolve) => this.#send(command, resolve))]);
     for (;;) {
       const before = this.#chunks;
-      const trouble = await within(ANSWER_MS, replied).catch((error: unknown) => error);
+      const trouble = await within(timeLimits.stalledReply, replied).catch((error: unknown) => error);
       if (trouble === undefined) return;
       if (!(trouble instanceof NoReply) || before === this.#chunks) throw trouble;
     }
@@ -144,7 +143,7 @@ export class Recorder {
       'GETKEYS',
       ...wordsOf(command, 0).map((word) => Buffer.from(word, 'latin1')),
     ]);
-    return (await this.#connection.batchBytes(questions, ANSWER_MS)).map((reply) => {
+    return (await this.#connection.batchBytes(questions, timeLimits.stalledReply)).map((reply) => {
       if (
         reply instanceof ServerError &&
         !/no key arguments|Invalid (?:number of )?arguments/.test(reply.message)

@@ -1,5 +1,5 @@
 import { maskSecrets } from '../domain/mask';
-import { startTimeout } from './timeout';
+import { startTimeout } from '../time-limits';
 
 export type Reply = string | number | null | Reply[];
 

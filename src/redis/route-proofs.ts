@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
+import { timeLimits, withTimeout } from '../time-limits';
 
 /**
  * How long a route stays proven after its last connection closed. A lost connection does not mean a different server.
@@ -82,9 +83,6 @@ export class RouteProofs {
   }
 }
 
-/** How long a server may take to reply before login, ms. */
-const REPLY_MS = 1000;
-
 /**
  * Whether a stream leads to the server that `listClients` queries. This needs no login on the stream: the server
  * replies to PING, even if with an error, and buffers the bytes that follow as the start of the next command. Their
@@ -97,7 +95,9 @@ export async function leadsTo(stream: Duplex, listClients: () => Promise<string>
   stream.on('error', () => closed.abort());
   stream.write(`PING\r\n${' '.repeat(rest)}`);
   try {
-    await once(stream, 'data', { signal: AbortSignal.any([closed.signal, AbortSignal.timeout(REPLY_MS)]) });
+    await withTimeout(timeLimits.quickReply, (timeout) =>
+      once(stream, 'data', { signal: AbortSignal.any([closed.signal, timeout]) }),
+    );
   } catch {
     // It does not accept unknown clients: either a server in protected mode, or not a server at all.
     return false;

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../domain/failure';
+import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { type Client, openClient } from './open-client';
 import { NoReply, within } from './reply';
@@ -13,8 +14,6 @@ interface SentinelHandlers {
 
 /** All events start with a sign; the sentinels' own hello messages do not. */
 const PATTERNS = ['+*', '-*'];
-
-const ANSWER_MS = 3000;
 
 /** Detects connections that broke without notice. ms */
 const PING_EVERY_MS = 5000;
@@ -36,7 +35,7 @@ async function watch(target: Target, handlers: SentinelHandlers, signal: AbortSi
   let wait = BACKOFF.first;
   while (!signal.aborted) {
     try {
-      await listen(await openClient(target, ANSWER_MS), handlers, signal, () => {
+      await listen(await openClient(target, timeLimits.reply), handlers, signal, () => {
         wait = BACKOFF.first;
       });
     } catch (error) {
@@ -66,10 +65,10 @@ async function listen(
     redis.on('pmessage', (_pattern: string, channel: string, payload: string) => {
       if (!signal.aborted) handlers.onMessage(channel, payload);
     });
-    await within(ANSWER_MS, redis.psubscribe(...PATTERNS));
+    await within(timeLimits.reply, redis.psubscribe(...PATTERNS));
     onListening();
     pings = setInterval(() => {
-      within(ANSWER_MS, redis.ping()).catch((error: unknown) => {
+      within(timeLimits.reply, redis.ping()).catch((error: unknown) => {
         cause ??= error;
         close();
       });

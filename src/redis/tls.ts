@@ -8,7 +8,7 @@ import {
 } from 'node:tls';
 import { isAddress } from '../domain/addresses';
 import { errorMessage, isError } from '../domain/failure';
-import { startTimeout } from './timeout';
+import { startTimeout } from '../time-limits';
 
 /** How to verify a TLS server, and how to identify ourselves to it. Kept in memory only. */
 export interface TlsIdentity {

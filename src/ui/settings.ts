@@ -5,6 +5,7 @@ import { type Endpoint, resolveEndpoint } from '../docker/endpoint';
 import { MAX_MEGABYTES } from '../domain/validate-spec';
 import { nearestWhole } from '../domain/whole-number';
 import type { DiscoverySettings } from '../monitor/discovery/discovery';
+import { setScale } from '../time-limits';
 
 const SECTION = 'redisTopologyLab';
 
@@ -19,6 +20,8 @@ const IGNORE = 'discovery.ignore';
 const TOGETHER = 'discovery.together';
 
 const POLL_INTERVAL = 'pollInterval';
+
+const TIMEOUT_SCALE = 'timeoutScale';
 
 const MEMORY = 'container.memoryMb';
 
@@ -66,6 +69,13 @@ export const settings = {
   pollIntervalMs(): number {
     return nearestWhole(workspace.getConfiguration(SECTION).get(POLL_INTERVAL), 1000, 250, 60_000);
   },
+
+  /** Scales the time limits of this window as the setting says. @throws Failure */
+  applyTimeoutScale(): void {
+    setScale(workspace.getConfiguration(SECTION).get(TIMEOUT_SCALE, 1), `${SECTION}.${TIMEOUT_SCALE}`);
+  },
+
+  onTimeoutScaleChange: (listener: () => void) => onChange([TIMEOUT_SCALE], listener),
 
   /** How long a single command may block a master while slots are moved, ms. */
   blockBudgetMs(): number {

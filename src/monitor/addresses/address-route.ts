@@ -12,11 +12,9 @@ import { NodeConnection } from '../../redis/connection';
 import type { Target } from '../../redis/dial';
 import { queryNode } from '../../redis/query-node';
 import type { TlsIdentity } from '../../redis/tls';
+import { timeLimits } from '../../time-limits';
 import { following } from '../polling';
 import type { AddressAccess, AddressEntry } from './address-entry';
-
-/** Longer than for containers: these servers may be on another continent. ms */
-const ANSWER_MS = 3000;
 
 /** A balancer that picks one of three servers at random goes unnoticed in one of 81 cases. */
 const BALANCER_PROBES = 4;
@@ -105,7 +103,7 @@ export class AddressRoute {
     for (let i = 0; i < BALANCER_PROBES; i++) {
       const connection = new NodeConnection(this.target);
       // A connection that fails shows no other server; if the failure lasts, the next round reports it.
-      const info = await connection.run(['INFO', 'server'], ANSWER_MS).catch(() => undefined);
+      const info = await connection.run(['INFO', 'server'], timeLimits.reply).catch(() => undefined);
       connection.close();
       if (typeof info !== 'string') return false;
       if (serverFacts(parseInfo(info)).runId !== runId) return true;
@@ -117,7 +115,7 @@ export class AddressRoute {
   async ask(now: () => number): Promise<Answer> {
     this.askedAt = now();
     const query = (connection: NodeConnection): Promise<Answer> =>
-      queryNode(connection, { kind: 'unknown' }, now, ANSWER_MS);
+      queryNode(connection, { kind: 'unknown' }, now, timeLimits.reply);
     const first = following(await query(this.connection), this.answer);
     if (!isLocked(first)) return first;
     for (const target of [...this.#logins, undefined].map((login) => this.#targetWith(login))) {

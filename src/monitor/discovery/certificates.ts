@@ -4,6 +4,7 @@ import { readFile } from '../../docker/files';
 import { errorMessage, Failure } from '../../domain/failure';
 import { type Text, text } from '../../domain/text';
 import type { OwnCertificate, TlsIdentity } from '../../redis/tls';
+import { timeLimits } from '../../time-limits';
 import type { TlsFilePaths } from './configuration';
 import type { DiscoveredContainer } from './discovered-container';
 import type { Startup } from './startup';
@@ -46,7 +47,7 @@ type Read = (path: string) => Promise<string>;
 async function read(engine: Engine, id: string, path: string): Promise<string> {
   const copied = await readFile(engine, id, path);
   if (copied !== undefined) return copied.toString('utf8');
-  const { exitCode, stdout, stderr } = await exec(engine, id, ['cat', path], { timeoutMs: 5000 });
+  const { exitCode, stdout, stderr } = await exec(engine, id, ['cat', path], { timeoutMs: timeLimits.exec });
   if (exitCode !== 0) throw new Error(stderr.trim() || `cat ${path}: ${exitCode}`);
   return stdout;
 }

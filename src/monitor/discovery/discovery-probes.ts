@@ -11,6 +11,7 @@ import type { Connections } from '../../redis/connection-pool';
 import { answersTls, type ProbeVerdict, probe } from '../../redis/probe';
 import { queryNode } from '../../redis/query-node';
 import type { TlsIdentity } from '../../redis/tls';
+import { timeLimits } from '../../time-limits';
 import { connectionKey, serverTarget } from '../server-target';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
 import { idsOnFile, readStartup, type Startup } from './startup';
@@ -19,8 +20,6 @@ interface InquiryOptions {
   readonly connections: Connections;
   readonly log: Log;
   readonly now: () => number;
-  /** How long a server may take to answer, ms. */
-  readonly timeoutMs: number;
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. Rejects with a Failure. */
   readonly identityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
@@ -181,13 +180,13 @@ export class DiscoveryProbes {
 
   /** Queries servers that were just discovered. */
   async #welcome(one: DiscoveredContainer, ports: readonly number[], { connect }: ProbeTools): Promise<void> {
-    const { now, timeoutMs } = this.#options;
+    const { now } = this.#options;
     one.found(ports);
     await Promise.all(
       ports
         .flatMap((port) => one.servers.get(port) ?? [])
         .map(async (server) => {
-          server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeoutMs));
+          server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
         }),
     );
   }
@@ -219,7 +218,7 @@ export class DiscoveryProbes {
   }
 
   #toolsFor(engine: Engine, one: DiscoveredContainer): ProbeTools {
-    const { connections, log, timeoutMs } = this.#options;
+    const { connections, log } = this.#options;
     const serverAt = (port: number) => one.servers.get(port) ?? new DiscoveredServer(one, port);
     const targetAt = (server: DiscoveredServer) => {
       const login = () => this.#options.loginOf(server);
@@ -249,7 +248,6 @@ export class DiscoveryProbes {
       probeTls,
       close,
       foreignPorts: one.foreignPorts,
-      timeoutMs,
     };
   }
 
@@ -282,8 +280,6 @@ export interface ProbeTools {
   readonly close: (port: number) => void;
   /** Ports of the container where something other than a server replied. */
   readonly foreignPorts: Set<number>;
-  /** How long a server may take to answer, ms. */
-  readonly timeoutMs: number;
 }
 
 /** The maximum number of ports to probe per container. */
@@ -356,7 +352,7 @@ async function attemptEither(row: ContainerRow, port: number, tools: ProbeTools)
 
 async function attempt(row: ContainerRow, port: number, tools: ProbeTools): Promise<ProbeVerdict> {
   if (tools.foreignPorts.has(port)) return 'other';
-  const said = await probe(tools.connect(port), tools.timeoutMs);
+  const said = await probe(tools.connect(port), timeLimits.poll);
   // Without certificates, no connection was attempted, so first check whether anything is listening.
   const verdict = said === 'sealed' && !(await tools.probeTls(port)) ? 'closed' : said;
   if (!isThere(verdict)) tools.close(port);

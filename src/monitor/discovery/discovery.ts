@@ -28,8 +28,6 @@ interface FinderOptions {
   readonly settings: () => DiscoverySettings;
   readonly log: Log;
   readonly now: () => number;
-  /** How long a server may take to answer, ms. */
-  readonly timeoutMs: number;
   /** Servers were discovered, or the nodes' references to each other changed: list the topologies again. */
   readonly onChange: () => void;
 }

@@ -4,6 +4,7 @@ import { refuseLoss } from '../../domain/loss';
 import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { infoOf } from '../backup/keyspace';
 import type { NodeHandle } from '../node-handle';
 import { readMemory } from '../read-memory';
@@ -12,9 +13,6 @@ import { readConfig, readMonitorOptions } from './read-running';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}
-
-/** Turning on the append-only file forks, and each change is written to the configuration file. In ms. */
-const SET_MS = 15_000;
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
 const WRITTEN_MS = 900_000;
@@ -176,5 +174,6 @@ async function writeData(
 }
 
 async function send({ connection }: NodeHandle, commands: readonly (readonly string[])[]): Promise<void> {
-  for (const reply of await connection.batch(commands, SET_MS)) if (reply instanceof ServerError) throw reply;
+  for (const reply of await connection.batch(commands, timeLimits.stalledReply))
+    if (reply instanceof ServerError) throw reply;
 }

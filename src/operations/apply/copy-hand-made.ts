@@ -7,6 +7,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
 import { dataMasters } from '../backup/data-masters';
 import { describedSettings, handMadeSettings } from '../hand-made';
 import { explained } from '../node-handle';
@@ -108,7 +109,7 @@ export async function copyHandMade(
           !(present.config?.has(name) && present.config.get(name) === handMade.config.get(name))
         )
           left.add(name);
-      await connection.run(REWRITE, 15_000);
+      await connection.run(REWRITE, timeLimits.stalledReply);
     }
   } catch (error) {
     throw explained(text('The settings of {0} could not be copied', source.name), error);

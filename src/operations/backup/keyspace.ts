@@ -3,6 +3,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { type BytesReply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { KeyBatch } from './key-batch';
 
 export type Command = readonly (string | Buffer)[];
@@ -15,8 +16,6 @@ export interface Server {
 
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
 export const BULK_MS = 120_000;
-
-const SETTING_MS = 10_000;
 
 const SCAN_COUNT = '1000';
 
@@ -79,7 +78,7 @@ export const infoOf = async (
 
 /** Undefined if the server does not tell. */
 export async function settingOf({ connection }: Server, name: string): Promise<string | undefined> {
-  const [reply] = await connection.batch([['CONFIG', 'GET', name]], SETTING_MS);
+  const [reply] = await connection.batch([['CONFIG', 'GET', name]], timeLimits.slowReply);
   return Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined;
 }
 

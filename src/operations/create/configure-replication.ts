@@ -4,6 +4,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import { NoRoute } from '../../redis/dial';
 import { isLoading, NoReply, NotRedis } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { isData, type NodeHandle } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 
@@ -81,7 +82,7 @@ export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeo
     text('{0}: waiting for its server to respond', node.name),
     async () => {
       try {
-        await node.connection.run(['PING'], 1000);
+        await node.connection.run(['PING'], timeLimits.quickReply);
         return true;
       } catch (error) {
         // The engine accepts connections to a published port even while no server is behind it, and then breaks them.

@@ -11,6 +11,7 @@ import type { ClusterView } from '../../domain/snapshot';
 import type { ClusterSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { type NodeHandle, readClusterView } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
@@ -191,7 +192,10 @@ export async function formWithClusterMeet(
   const masters = nodes.filter((m) => m.role === 'master');
   await Promise.all(
     masters.map(async (m, i) => {
-      await m.connection.run(['CLUSTER', 'ADDSLOTS', ...all(slots[m.shard ?? i] ?? [0, -1])], 10_000);
+      await m.connection.run(
+        ['CLUSTER', 'ADDSLOTS', ...all(slots[m.shard ?? i] ?? [0, -1])],
+        timeLimits.slowReply,
+      );
       // Distinct from the start, so that masters need not resolve a collision.
       await m.connection.run(['CLUSTER', 'SET-CONFIG-EPOCH', String(i + 1)]);
     }),

@@ -19,7 +19,7 @@ import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute, overNetwork } from '../../redis/dial';
 import { type Reply, ServerError } from '../../redis/reply';
-import { startTimeout } from '../../redis/timeout';
+import { startTimeout, timeLimits } from '../../time-limits';
 import { clientError } from './client-errors';
 
 /** Pause between two writes, in ms. */
@@ -264,19 +264,17 @@ export class ClientConnections {
 
 const AT_A_TIME = 1000;
 
-const ANSWER_MS = 20_000;
-
 /**
  * Closes the server's end of the connections that writers have given up. The kernel keeps resending a write that was
  * under way when the network was cut, even after its process has died, and it could arrive after the keys were deleted.
  */
 async function disconnectWriters(master: NodeConnection): Promise<void> {
   // A server that refuses these commands may keep that one key until it expires.
-  const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], ANSWER_MS);
+  const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.batchReply);
   const kills = (typeof list === 'string' ? parseClientList(list) : [])
     .filter(({ name, command }) => name === OWN_CLIENT_NAME && command === 'psetex')
     .map(({ id }) => ['CLIENT', 'KILL', 'ID', id.slice(0, id.indexOf(' '))]);
-  if (kills.length > 0) await master.batch(kills, ANSWER_MS);
+  if (kills.length > 0) await master.batch(kills, timeLimits.batchReply);
 }
 
 /**
@@ -298,14 +296,14 @@ export async function verifyWrites(
       const keys = Array.from({ length: count }, (_, i) => writer.key(from + i));
       const values = await connection.batch(
         keys.map((key) => ['GET', key]),
-        ANSWER_MS,
+        timeLimits.batchReply,
       );
       for (const value of values) if (value instanceof ServerError) throw value;
       lost += values.filter((value, i) => value !== writer.value(from + i)).length;
-      await connection.run(['DEL', ...keys], ANSWER_MS);
+      await connection.run(['DEL', ...keys], timeLimits.batchReply);
     }
     // The last write may have been executed without its acknowledgment arriving.
-    await connection.run(['DEL', writer.key(writer.acknowledged)], ANSWER_MS);
+    await connection.run(['DEL', writer.key(writer.acknowledged)], timeLimits.batchReply);
     return { lost, master: master.name };
   } catch (error) {
     log.warn(
@@ -328,6 +326,6 @@ export async function removeKeys(
   await disconnectWriters(connections.to(master.id, master.name));
   for (let from = 0; ; from += AT_A_TIME) {
     const keys = Array.from({ length: AT_A_TIME }, (_, i) => keyOf(prefix, from + i));
-    if ((await connections.run(master, ['DEL', ...keys], ANSWER_MS)) === 0) return;
+    if ((await connections.run(master, ['DEL', ...keys], timeLimits.batchReply)) === 0) return;
   }
 }

@@ -3,12 +3,10 @@ import { Failure } from '../../domain/failure';
 import type { MoveMethod } from '../../domain/migration/migration-progress';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { explained } from '../node-handle';
 import { settleAll } from '../wait';
 import type { CountedMove, MigrationNode, MigrationNodes } from './migration-node';
-
-/** A master whose writes are paused does not answer. In ms. */
-const ANSWER_MS = 15_000;
 
 /** A replica that has just connected counts once it has acknowledged, which it does every second. In ms. */
 const ACKNOWLEDGED_MS = 2500;
@@ -46,7 +44,10 @@ export async function writeRefusal(
 ): Promise<ServerError | undefined> {
   const script = probe(side === 'source' ? ' flags=allow-oom' : '');
   const [pong, info, ran] = await control
-    .batchBytes([['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]], ANSWER_MS)
+    .batchBytes(
+      [['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]],
+      timeLimits.stalledReply,
+    )
     .catch((error: unknown) => {
       throw explained(text('{0} does not respond to writes', name), error);
     });
@@ -79,7 +80,7 @@ export async function assertAcceptWrites(
       // The ACL may depend on the key.
       const [listed] = await source.control.batchBytes(
         [['CLUSTER', 'GETKEYSINSLOT', String(used.slot), '1']],
-        ANSWER_MS,
+        timeLimits.stalledReply,
       );
       const key = [listed].flat().find(Buffer.isBuffer);
       await assertWritable(target, 'target', key ? ['RESTORE-ASKING', key, '0', ''] : [], cannotTake);

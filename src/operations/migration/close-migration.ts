@@ -15,6 +15,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { NotYet, waitUntil } from '../wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { closeEmptySlots } from './close-slots';
@@ -306,10 +307,10 @@ async function turnAround({ nodes, doubts, control }: MigrationContext, way: Cou
   await setSlots(owner, slots, { state: 'importing', peer: target.clusterId });
 }
 
-const SENT_MS = 10_000;
-
 async function sendAll({ name, control }: MigrationNode, commands: readonly string[][]): Promise<void> {
-  const refusal = (await control.batch(commands, SENT_MS)).find((reply) => reply instanceof ServerError);
+  const refusal = (await control.batch(commands, timeLimits.slowReply)).find(
+    (reply) => reply instanceof ServerError,
+  );
   if (refusal)
     throw new Failure(text('{0} rejected the new state of its slots', name), { why: refusal.message });
 }

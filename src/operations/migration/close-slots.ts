@@ -3,11 +3,9 @@ import { Failure } from '../../domain/failure';
 import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { explained } from '../node-handle';
 import { countKeys, type MigrationNode, setSlots } from './migration-node';
-
-/** How long a node may be frozen in the middle of a migration, in ms. */
-const ANSWER_MS = 15_000;
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
 const SAFE_MS = 1000;
@@ -119,7 +117,7 @@ async function ask(
   { name, control }: MigrationNode,
   command: string[],
 ): Promise<Reply | ServerError | undefined> {
-  const [reply] = await control.batch([command], ANSWER_MS).catch((error: unknown) => {
+  const [reply] = await control.batch([command], timeLimits.stalledReply).catch((error: unknown) => {
     throw explained(text('{0} is not responding', name), error);
   });
   return reply;

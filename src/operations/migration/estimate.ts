@@ -8,6 +8,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
 import { estimateBytes } from './measure-slots';
 import { countMoves, keysIn, monitoredOwners } from './migration-node';
 import { safeMethod } from './safe-method';
@@ -49,9 +50,6 @@ export async function estimateMigration(
   return { keys, bytes: Math.round(bytes), estimateMs: Math.round(estimateMs), method, why };
 }
 
-/** A server that does not report all its slots within this time is skipped this time. In ms. */
-const ANSWER_MS = 3000;
-
 const ALL_SLOTS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_COUNT - 1}`] as const;
 
 /**
@@ -80,7 +78,7 @@ async function ask(
 ): Promise<SlotStats['silent'][number] | undefined> {
   try {
     const connection = await monitor.connectionTo(master.id);
-    readSlotStats(await connection.run(ALL_SLOTS, ANSWER_MS), put);
+    readSlotStats(await connection.run(ALL_SLOTS, timeLimits.reply), put);
     return undefined;
   } catch (error) {
     return { node: master.name, why: errorMessage(error) };

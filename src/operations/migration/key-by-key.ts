@@ -13,6 +13,7 @@ import { countSlots } from '../../domain/slots/slot-ranges';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots } from '../../domain/topology';
+import { timeLimits } from '../../time-limits';
 import {
   copyWithProtection,
   hasProtectedKeys,
@@ -335,7 +336,7 @@ async function carryListed(
 export const sendTo =
   ({ control }: MigrationNode): Send =>
   (commands) =>
-    control.batchBytes(commands, ANSWER_MS);
+    control.batchBytes(commands, timeLimits.slowReply);
 
 /** For keys of slots that a node is still importing. */
 export const askingOf =
@@ -387,5 +388,3 @@ async function compareStrays(
     } else if (!(await sameValue(source, target, key))) throw differs({ source, target }, key);
   }
 }
-
-const ANSWER_MS = 10_000;

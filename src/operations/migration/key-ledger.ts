@@ -5,11 +5,10 @@ import { parseInfo } from '../../domain/parse/info';
 import { formatSlots, rangesOf } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { explained } from '../node-handle';
 import { settleAll } from '../wait';
 import { countKeys, type MigrationNode } from './migration-node';
-
-const ANSWER_MS = 10_000;
 
 /** Batches share a reading of this age, in ms. An older one would explain more missing keys than it should. */
 const SHARED_MS = 1000;
@@ -94,7 +93,7 @@ const MAX_NAMED = 20;
 /** @throws Failure naming the node */
 export async function readRemovals({ name, control }: MigrationNode): Promise<Removals> {
   try {
-    const replies = await control.batch([['INFO'], ['INFO', 'commandstats']], ANSWER_MS);
+    const replies = await control.batch([['INFO'], ['INFO', 'commandstats']], timeLimits.slowReply);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     return removalsOf(parseInfo(replies.join('\n')));
   } catch (error) {

@@ -1,8 +1,7 @@
 import { getOrCreate } from '../../domain/cache';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import type { MigrationNode } from './migration-node';
-
-const ANSWER_MS = 1000;
 
 /** The server reads whole values to compute their digests. In ms. */
 const TAKEN_BACK_MS = 20_000;
@@ -69,9 +68,9 @@ export class KeysInDoubt {
     { control }: MigrationNode,
   ): Promise<void> {
     // Once the target has replied to this, connections that were waiting to be accepted are in its client list.
-    await control.run(['PING'], ANSWER_MS);
-    for (const id of sendersIn(String(await control.run(['CLIENT', 'LIST'], ANSWER_MS)), source))
-      await control.run(['CLIENT', 'KILL', 'ID', id], ANSWER_MS);
+    await control.run(['PING'], timeLimits.quickReply);
+    for (const id of sendersIn(String(await control.run(['CLIENT', 'LIST'], timeLimits.quickReply)), source))
+      await control.run(['CLIENT', 'KILL', 'ID', id], timeLimits.quickReply);
     await this.#proveLock();
     const replies = await control.batchBytes(
       [['ASKING'], ['EVAL', TAKE_BACK, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],

@@ -3,12 +3,10 @@ import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { text } from '../../domain/text';
 import { openClient } from '../../redis/open-client';
 import { isReplyError, ServerError, within } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { explained } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
 import type { MigrationNode } from './migration-node';
-
-/** How long a node may be frozen, in ms. */
-const ANSWER_MS = 15_000;
 
 /** How late a message on the cluster bus may be before the operation gives up, in ms. */
 const HEARD_MS = 45_000;
@@ -63,7 +61,7 @@ async function linkTo(
   { control }: MigrationNode,
   { clusterId }: MigrationNode,
 ): Promise<{ epoch: number; pingAt: number; pongAt: number }> {
-  const reply = String(await control.run(['CLUSTER', 'NODES'], ANSWER_MS));
+  const reply = String(await control.run(['CLUSTER', 'NODES'], timeLimits.stalledReply));
   const line = reply.split('\n').find((one) => one.startsWith(clusterId)) ?? '';
   const [pingAt = 0, pongAt = 0] = line.split(' ').slice(4, 6).map(Number);
   return { epoch: parseClusterNodes(line).peers[0]?.configEpoch ?? -1, pingAt, pongAt };
@@ -92,17 +90,17 @@ async function nextPingAnswered(from: MigrationNode, to: MigrationNode, until: U
  */
 async function messageArrived(from: MigrationNode, to: MigrationNode, until: Until): Promise<boolean> {
   const channel = `__topology-lab__:${randomUUID()}`;
-  const { redis } = await openClient(to.routes, ANSWER_MS);
+  const { redis } = await openClient(to.routes, timeLimits.stalledReply);
   try {
     let [isHeard, dueAt] = [false, 0];
     redis.on('message', () => {
       isHeard = true;
     });
-    await within(ANSWER_MS, redis.subscribe(channel));
+    await within(timeLimits.stalledReply, redis.subscribe(channel));
     await until(async () => {
       if (isHeard || performance.now() < dueAt) return isHeard;
       dueAt = performance.now() + REPEAT_MS;
-      await from.control.run(['PUBLISH', channel, ''], ANSWER_MS);
+      await from.control.run(['PUBLISH', channel, ''], timeLimits.stalledReply);
       return isHeard;
     });
     return true;

@@ -1,10 +1,9 @@
 import { errorMessage, Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import { type BytesReply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import type { MigrationNode } from './migration-node';
 import type { Listed } from './target-limits';
-
-const ANSWER_MS = 10_000;
 
 /**
  * Lists keys of a slot with their sizes in one command: asking for each size separately would cost more than moving the
@@ -49,7 +48,7 @@ export async function listKeys(
         String(bigBytes),
         mayExpire ? '1' : '0',
       ]),
-      ANSWER_MS,
+      timeLimits.slowReply,
     );
     return await Promise.all(
       // If ACL rules forbid scripts, the keys are listed without sizes.
@@ -69,7 +68,7 @@ export async function listKeys(
 async function plain(source: MigrationNode, slot: number, most: number): Promise<Listed> {
   const [keys] = await source.control.batchBytes(
     [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(most)]],
-    ANSWER_MS,
+    timeLimits.slowReply,
   );
   if (keys instanceof ServerError) throw keys;
   return { keys: list(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };

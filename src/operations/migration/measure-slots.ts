@@ -3,10 +3,9 @@ import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { SLOT_COUNT } from '../../domain/slots/slot-ranges';
 import type { NodeConnection } from '../../redis/connection';
 import { type BytesReply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { readMemory } from '../read-memory';
 import { type CountedMove, keysIn, type MigrationNode } from './migration-node';
-
-const ANSWER_MS = 10_000;
 
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */
 const SAMPLES = '100';
@@ -31,11 +30,13 @@ export async function measureSlots(
 ): Promise<number[]> {
   const bytes = new Array<number>(SLOT_COUNT).fill(0);
   const counts = new Array<number>(SLOT_COUNT).fill(0);
-  const keyspace = String(await control.run(['INFO', 'keyspace'], ANSWER_MS));
+  const keyspace = String(await control.run(['INFO', 'keyspace'], timeLimits.slowReply));
   let measured = 0;
   for (const [, database = '0'] of keyspace.matchAll(/^db(\d+):/gm)) {
     const send = async (commands: (string | Buffer)[][]): Promise<(BytesReply | ServerError)[]> =>
-      (await control.batchBytes([['SELECT', database], ...commands, ['SELECT', '0']], ANSWER_MS)).slice(1);
+      (
+        await control.batchBytes([['SELECT', database], ...commands, ['SELECT', '0']], timeLimits.slowReply)
+      ).slice(1);
     let cursor = '0';
     do {
       throwIfCancelled(signal);
@@ -88,12 +89,12 @@ export async function estimateBytes(
       `${slot}`,
       `${Math.ceil((keys * MAX_MEASURED) / count)}`,
     ]),
-    ANSWER_MS,
+    timeLimits.slowReply,
   );
   const keys = lists.flat().filter((key) => Buffer.isBuffer(key));
   const replies = await control.batchBytes(
     keys.map((key) => ['MEMORY', 'USAGE', key]),
-    ANSWER_MS,
+    timeLimits.slowReply,
   );
   const sizes = replies.filter((size) => typeof size === 'number');
   const measured = sizes.reduce((sum, size) => sum + size, 0);

@@ -12,6 +12,7 @@ import { NodeConnection } from '../../redis/connection';
 import type { Target } from '../../redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../redis/query-evidence';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { settleAll } from '../wait';
 
 /**
@@ -134,9 +135,6 @@ export function replicatesSlots({ answer }: NodeSnapshot): boolean {
   );
 }
 
-/** Valkey waits up to 2 s for the replicas on each command, and commands may queue. In ms. */
-const SET_SLOT_MS = 15_000;
-
 /** How often to retry when a replica is slow or restarting. */
 const TRIES = 5;
 
@@ -179,7 +177,7 @@ async function tell(
     const replies = await connection
       .batch(
         left.map((slot) => command(slot, state)),
-        SET_SLOT_MS,
+        timeLimits.stalledReply,
       )
       .catch((error: unknown) => {
         throw new Failure(
@@ -236,14 +234,12 @@ function command(slot: number, state: SlotState): string[] {
 export async function ownsAny(
   { control, clusterId }: MigrationNode,
   slots: readonly number[],
-  timeoutMs = SET_SLOT_MS,
+  timeoutMs = timeLimits.stalledReply,
 ): Promise<boolean> {
   const { peers } = parseClusterNodes(String(await control.run(['CLUSTER', 'NODES'], timeoutMs)));
   const own = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
   return own.some(([first, last]) => slots.some((slot) => first <= slot && slot <= last));
 }
-
-const COUNT_MS = 10_000;
 
 /** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */
 export const countKeys = async (
@@ -257,7 +253,7 @@ export async function countByDatabase(
   slots: readonly number[],
 ): Promise<DatabaseCounts> {
   try {
-    return await countSlotKeys(site.control, slots, COUNT_MS);
+    return await countSlotKeys(site.control, slots, timeLimits.slowReply);
   } catch (error) {
     throw new Failure(text('{0} did not return key counts', site.name), {
       why: errorMessage(error),

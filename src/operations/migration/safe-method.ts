@@ -4,13 +4,12 @@ import type { Move } from '../../domain/migration/moves';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
 import { indexesOf } from '../backup/module-data';
 import { explained } from '../node-handle';
 import { writeRefusal } from './accepts-writes';
 import { type CountedMove, MigrationNodes } from './migration-node';
 import { lostCompactionRules } from './time-series-rules';
-
-const ANSWER_MS = 10_000;
 
 /**
  * The method for a move. A target with min-replicas-to-write rejects writes as soon as a replica fails, so it gets its
@@ -35,7 +34,7 @@ export async function safeMethod(
     for (const { id, name, answer } of topology.nodes) {
       if (answer.kind !== 'data' || !dropsRejectedKeys(answer.server)) continue;
       if (!moves.some(({ to }) => to === id)) continue;
-      const info = await (await monitor.connectionTo(id)).run(['INFO', 'replication'], ANSWER_MS);
+      const info = await (await monitor.connectionTo(id)).run(['INFO', 'replication'], timeLimits.slowReply);
       if (!/^min_slaves_good_slaves:/m.test(String(info))) continue;
       if (await needsAtomic(nodes, counted, signal)) return chosen;
       const why = text(

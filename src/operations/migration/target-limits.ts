@@ -5,6 +5,7 @@ import { fieldsOf } from '../../domain/parse/sentinel';
 import { formatSlots, rangesOf } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
 import { type BytesReply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { readMemory } from '../read-memory';
 import { printableKey } from './migrate-keys';
 import type { MigrationNode } from './migration-node';
@@ -28,8 +29,6 @@ export interface Listed {
   readonly averageBytes: number;
 }
 
-const ANSWER_MS = 10_000;
-
 /**
  * Reads the limits of a target. A setting it does not report counts as no limit; the target will then reject the key
  * itself.
@@ -40,13 +39,13 @@ export async function readLimits(
   mayEvict: boolean,
 ): Promise<TargetLimits> {
   const [[theirs], [value, its], memory] = await Promise.all([
-    source.control.batch([['MODULE', 'LIST']], ANSWER_MS),
+    source.control.batch([['MODULE', 'LIST']], timeLimits.slowReply),
     target.control.batch(
       [
         ['CONFIG', 'GET', 'proto-max-bulk-len'],
         ['MODULE', 'LIST'],
       ],
-      ANSWER_MS,
+      timeLimits.slowReply,
     ),
     readMemory(target.control),
   ]);
@@ -113,7 +112,7 @@ export async function refuseUnmovable(
   const keys = lists.flatMap((list) => [...list.keys, ...list.big.map((big) => big.key)]);
   const types = await source.control.batchBytes(
     keys.map((key) => ['TYPE', key]),
-    ANSWER_MS,
+    timeLimits.slowReply,
   );
   for (const [i, key] of keys.entries()) {
     const type = String(types[i]);
@@ -135,7 +134,7 @@ function bytesOf(list: Listed | undefined, keys: number): number {
 async function dumpBytes(source: MigrationNode, key: Buffer): Promise<number> {
   const [length]: (BytesReply | ServerError | undefined)[] = await source.control.batchBytes(
     [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
-    ANSWER_MS,
+    timeLimits.slowReply,
   );
   return Number(length) || 0;
 }

@@ -11,11 +11,9 @@ import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { NoReply, type Reply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { readStartConfigs, saveSettings } from '../start-config';
 import { stepDown } from './step-down';
-
-/** The server may rewrite its configuration file, or add or delete thousands of slots. In ms. */
-const ANSWER_MS = 20_000;
 
 /**
  * Sends a step's commands to its node, and saves what they change.
@@ -36,8 +34,8 @@ export async function sendCommands(
   });
   const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
-  await stepDown(connection, step, topology, ANSWER_MS);
-  const replies = await connection.batch(commands, ANSWER_MS).catch(async (error: unknown) => {
+  await stepDown(connection, step, topology, timeLimits.batchReply);
+  const replies = await connection.batch(commands, timeLimits.batchReply).catch(async (error: unknown) => {
     if (await areInEffect(connection, commands)) return [];
     const what =
       error instanceof NoReply

@@ -16,6 +16,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { containerOf, topologyStructure } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
 import { describedSettings, handMadeSettings } from '../hand-made';
 import { applySettings, readSettings } from '../server-settings';
 
@@ -127,7 +128,7 @@ export async function carryOver(
     config,
     users: present.users && new Map([...present.users, ...users]),
   });
-  await connection.run(REWRITE, 15_000);
+  await connection.run(REWRITE, timeLimits.stalledReply);
   return carryNotes({
     ...carry,
     left: [...carry.left, ...refused.map(({ name, why }) => `${name} (${why})`)],

@@ -6,6 +6,7 @@ import { Failure } from '../../domain/failure';
 import { NEVER } from '../../domain/operation-context';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 import { idle, type SavingMaster } from '../backup/consistent-save';
 import { infoOf } from '../backup/keyspace';
 import { NotYet, waitUntil } from '../wait';
@@ -13,9 +14,6 @@ import { reportedValues } from './node-config';
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
 const WRITTEN_MS = 900_000;
-
-/** A server forks before it replies. In ms. */
-const FORK_MS = 15_000;
 
 const PREAMBLE = 'aof-use-rdb-preamble';
 
@@ -34,7 +32,7 @@ export async function compactAppendOnlyFile(
   const { appendonly, [PREAMBLE]: preamble } = await reportedValues(connection, ['appendonly', PREAMBLE]);
   if (appendonly !== 'yes') return;
   const send = async (commands: readonly RedisCommand[]): Promise<void> => {
-    for (const reply of await connection.batch(commands, FORK_MS))
+    for (const reply of await connection.batch(commands, timeLimits.stalledReply))
       if (reply instanceof ServerError) throw reply;
   };
   const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];

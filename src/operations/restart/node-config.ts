@@ -18,6 +18,7 @@ import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
+import { timeLimits } from '../../time-limits';
 import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
 import { explained } from '../node-handle';
 import { runningImage } from '../running-image';
@@ -47,7 +48,7 @@ export async function serverCommand(
 export async function saveConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
   const connection = await monitor.connectionTo(node.id);
   await connection
-    .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], 15_000)
+    .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
     .catch((error: unknown) => {
       throw explained(text('{0} could not save its configuration', node.name), error);
     });

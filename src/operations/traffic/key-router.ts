@@ -11,11 +11,10 @@ import type { NodeConnection } from '../../redis/connection';
 import { Connections } from '../../redis/connection-pool';
 import { NoRoute } from '../../redis/dial';
 import { NoReply, NotRedis, type Reply, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 
 /** A command's reply, or why there is none. */
 export type Outcome = Reply | Error;
-
-const ANSWER_MS = 3000;
 
 /** MOVED and then ASK, and one more if the migration ends in between. */
 const MAX_REDIRECTS = 3;
@@ -114,7 +113,7 @@ export class KeyRouter {
         ...(isAsking ? [['ASKING']] : []),
         [...name.split(' '), ...args],
       ]);
-      const replies = await connection.batch(commands, ANSWER_MS);
+      const replies = await connection.batch(commands, timeLimits.reply);
       let next = 0;
       for (const request of requests) {
         if (request.isAsking) next++;
@@ -124,7 +123,7 @@ export class KeyRouter {
         ({ outcome }) => outcome instanceof ServerError && ['MOVED', 'ASK'].includes(outcome.code),
       );
       if (redirected.length === 0) return [];
-      const view = parseClusterNodes(String(await connection.run(['CLUSTER', 'NODES'], ANSWER_MS)));
+      const view = parseClusterNodes(String(await connection.run(['CLUSTER', 'NODES'], timeLimits.reply)));
       for (const request of redirected) this.#redirect(request, view);
       return redirected;
     } catch (error) {

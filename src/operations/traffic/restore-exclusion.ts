@@ -9,6 +9,7 @@ import {
   STOPPED_BY_RESTORE,
 } from '../../domain/traffic/sample-traffic';
 import type { NodeConnection } from '../../redis/connection';
+import { timeLimits } from '../../time-limits';
 import type { RestoreTarget } from '../backup/restore-target';
 import { rest } from '../wait';
 import type { KeyRouter } from './key-router';
@@ -16,11 +17,9 @@ import type { KeyRouter } from './key-router';
 /** A sender notices within a second that it should stop, unless its process stands still. ms */
 const STOP_MS = 5000;
 
-const ANSWER_MS = 10_000;
-
 /** False if the server does not list its clients. */
 async function hasClient(connection: NodeConnection, prefix: string): Promise<boolean> {
-  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], ANSWER_MS);
+  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.slowReply);
   return typeof list === 'string' && parseClientList(list).some(({ name }) => name.startsWith(prefix));
 }
 
@@ -44,7 +43,7 @@ export async function stopTrafficForRestore(to: RestoreTarget, operation: Operat
   const end = performance.now() + STOP_MS;
   while (performance.now() < end && (await hasClient(connection, SAMPLE_CLIENT))) {
     operation.step(text('Stopping the sample traffic'));
-    await connection.batch([['SET', SENDER_KEY, STOPPED_BY_RESTORE, 'XX']], ANSWER_MS);
+    await connection.batch([['SET', SENDER_KEY, STOPPED_BY_RESTORE, 'XX']], timeLimits.slowReply);
     await rest(250, operation.signal);
   }
 }

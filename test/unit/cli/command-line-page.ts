@@ -11,6 +11,7 @@ export async function commandLinePage(): Promise<string> {
     '[Tests and CI](ci.md) explains what the commands are good for, and [JSON results](json.md)\nwhat they print with `--json`.',
     '## Options of every command',
     fenced(program),
+    'On a slow machine, `TOPOLOGY_LAB_TIMEOUT_SCALE` (1 to 10) multiplies the [time limits](faq.md#topology-lab) for servers,\nDocker and locks.',
     ...commands.flatMap((command) => [`## ${command.name()}`, fenced(command)]),
   ].join('\n\n')}\n`;
 }

@@ -42,7 +42,6 @@ test('a server that begins to listen while it is looked at is found at once', as
     probeTls: async () => false,
     close: () => connections.at(-1)?.close(),
     foreignPorts: new Set(),
-    timeoutMs: 500,
   };
   expect(await probeContainer(row, startup, tools)).toEqual({ verdict: 'server', servers: [6379] });
   for (const connection of connections) connection.close();
@@ -58,7 +57,6 @@ test('each container is examined again at its own time', async () => {
     connections: new Connections(),
     log: silentLog,
     now: Date.now,
-    timeoutMs: 500,
     loginOf: async () => undefined,
     identityOf: async () => undefined,
     onChange: () => wokenAt.add(Date.now()),

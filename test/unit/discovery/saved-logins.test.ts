@@ -24,7 +24,7 @@ test('a login is deleted a month after its container was last seen', async () =>
 
   now = 31 * DAY_MS;
   const newWindow = new Discovery({
-    ...{ connections: new Connections(), secrets, log: silentLog, now: () => now, timeoutMs: 1000 },
+    ...{ connections: new Connections(), secrets, log: silentLog, now: () => now },
     ...{ settings: () => ({ enabled: true, ignore: [] }), onChange: () => {} },
   });
   newWindow.look([row('here', undefined)], false);

@@ -4,10 +4,14 @@ import { engineFailure } from '../../../src/docker/engine-errors';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../src/docker/lease';
 import { Failure } from '../../../src/domain/failure';
 import type { Text } from '../../../src/domain/text';
+import { setScale, setScaleFromEnvironment } from '../../../src/time-limits';
 
 /** Time is simulated: hours of takeovers pass in a second. */
 beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
+afterEach(() => {
+  vi.useRealTimers();
+  setScaleFromEnvironment();
+});
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -76,6 +80,50 @@ test('a prune does not take the lease from a holder that renews it, unless anoth
   volumes.set('of another', {});
   expect(await proof()).toBeInstanceOf(LeaseLost);
 });
+
+/** What follows is done by a process with this factor for its time limits. */
+const actWith = (factor: number): void => setScale(factor, 'the factor');
+
+test.each([
+  [10, 1],
+  [1, 10],
+])('a live holder with factor %d keeps its lease from a process with factor %d', async (holders, others) => {
+  actWith(holders);
+  const engine = engineWith(new Map(), quick);
+  void takeLease(engine, 'a', 'first');
+  await vi.advanceTimersByTimeAsync(100);
+  actWith(others);
+  const second = takeLease(engine, 'a', 'second').catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(100_000);
+  expect(await second).toMatchObject({ name: 'LeaseTaken', holder: 'first' });
+});
+
+test.each([
+  [10, 1, 8000],
+  [1, 3, 24_000],
+])(
+  'a holder with factor %d that stands still loses its lease to factor %d after %d ms, and knows it',
+  async (holders, others, waitMs) => {
+    actWith(holders);
+    const volumes: Volumes = new Map();
+    let standsUntil = 0;
+    const standing = engineWith(volumes, () => Math.max(5, standsUntil - Date.now()));
+    const first = takeLease(standing, 'a', 'first');
+    await vi.advanceTimersByTimeAsync(100);
+    standsUntil = Date.now() + waitMs + 2000;
+    const onTaken = vi.fn();
+    actWith(others);
+    void takeLease(engineWith(volumes, quick), 'a', 'second').then(onTaken);
+    await vi.advanceTimersByTimeAsync(waitMs);
+    expect(onTaken).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(onTaken).toHaveBeenCalled();
+    actWith(holders);
+    const proof = (await first).prove().catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(2000);
+    expect(await proof).toMatchObject({ name: 'LeaseLost' });
+  },
+);
 
 /** What comes to pass in one life of a process. */
 interface Outcome {

@@ -14,12 +14,13 @@ import {
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { builtInSocket, removeBuiltInEngine } from '../../src/docker/built-in-engine';
 import { inspectContainer, startContainer, stopContainer } from '../../src/docker/containers';
 import { exec } from '../../src/docker/exec';
 import { readFile } from '../../src/docker/files';
 import { type Lab, openLab } from '../engine/docker/lab';
+import { describeRows, forRelease } from '../fixtures/variants';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
 import { findProgram, installPackages } from '../lab/debian';
 import { freePort } from '../lab/free-port';
@@ -45,7 +46,7 @@ function commandOfNobody(): readonly string[] {
   return [...asNobody, 'env', `LD_LIBRARY_PATH=${folder}`, 'OPENSSL_CONF=/dev/null', ...files.map(copyOf)];
 }
 
-describe.each(['root', 'an ordinary user'])('run by %s', (user) => {
+describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) => {
   const folder = temporary('life');
   let command = BUILT_IN_COMMAND as readonly string[];
   let engine: Awaited<ReturnType<typeof useBuiltInEngine>>;

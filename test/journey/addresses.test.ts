@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 // @module-tag linux
 import { expect, onTestFinished } from 'vitest';
 import { PlainServers } from '../lab/plain-servers';

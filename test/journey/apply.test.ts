@@ -1,3 +1,4 @@
+// @module-tag release
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';

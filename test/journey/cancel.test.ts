@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 import { expect } from 'vitest';
 import { journey } from './journey';
 import { Wizard } from './wizard';

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { writeFileSync } from 'node:fs';
 import { expect } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag release
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -204,5 +205,5 @@ journey(
     expect(await report.textContent()).toContain('{visits}:total');
     await picture('3-cluster-check');
   },
-  { ...OPTIONS, tags: ['release'], timeout: 360_000 },
+  { ...OPTIONS, timeout: 360_000 },
 );

@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 import { expect } from 'vitest';
 import { endPrograms, startPrograms } from '../engine/programs/run-program';
 import { quickFailover } from '../fixtures/fixture';

@@ -1,4 +1,4 @@
-// @module-tag core
+// @module-tag prefer-docker
 import { expect } from 'vitest';
 import { quickFailover } from '../fixtures/fixture';
 import { Dashboard } from './dashboard';

@@ -1,3 +1,4 @@
+// @module-tag release
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';

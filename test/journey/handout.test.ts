@@ -1,3 +1,4 @@
+// @module-tag release
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -78,6 +79,5 @@ journey(
     container: 'Redis 拓扑',
     viewport: { width: 1440, height: 900 },
     timeout: 3 * 180_000,
-    tags: ['release'],
   },
 );

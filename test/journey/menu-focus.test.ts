@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';

@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 import { expect } from 'vitest';
 import { containerOf } from '../../src/domain/topology';
 import { journey } from './journey';

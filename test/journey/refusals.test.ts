@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 import { createServer } from 'node:net';
 import { expect } from 'vitest';
 import { journey } from './journey';

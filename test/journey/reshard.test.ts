@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { keyInSlots } from '../../src/domain/slots/key-slot';
 import { openSlots } from '../../src/domain/slots/slot-owners';

@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { openSlots } from '../../src/domain/slots/slot-owners';
 import type { NodeSnapshot } from '../../src/domain/snapshot';

@@ -1,4 +1,4 @@
-// @module-tag prefer-docker
+// @module-tag release
 import { expect } from 'vitest';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';

@@ -174,7 +174,7 @@ for (const theme of THEMES) {
   });
 }
 
-test('each state is drawn in Chinese', { tags: ['long'], timeout: 300_000 }, async () => {
+test('each state is drawn in Chinese', { tags: ['release'], timeout: 300_000 }, async () => {
   const translations = chinese();
   for (const name of Object.keys(STATES)) await take(name, 'zh-cn', { lang: 'zh-cn' }, translations);
 });
@@ -182,7 +182,7 @@ test('each state is drawn in Chinese', { tags: ['long'], timeout: 300_000 }, asy
 // The other pictures are 1100 pixels wide. 290 is what a panel 580 wide has to offer at 200 %.
 for (const width of [290, 500, 1800]) {
   test(`each state fits a page ${width} pixels wide`, {
-    tags: width === 290 ? ['long'] : ['release'],
+    tags: ['release'],
     timeout: 300_000,
   }, async () => {
     for (const name of Object.keys(STATES)) await take(name, String(width), { width });

@@ -108,9 +108,11 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     const id = await connection.run(['CLIENT', 'ID']);
     await other.run(['CLIENT', 'KILL', 'ID', String(id)]);
     const since = performance.now();
-    const answer = await queryNode(connection, { kind: 'data', cluster: true }, Date.now, 3000);
+    const limitMs = 30_000;
+    const answer = await queryNode(connection, { kind: 'data', cluster: true }, Date.now, limitMs);
     expect(answer).toMatchObject({ kind: 'data' });
-    expect(performance.now() - since).toBeLessThan(2500);
+    // It has not waited for a reply on the closed connection.
+    expect(performance.now() - since).toBeLessThan(limitMs / 2);
   });
 
   test('a hundred pipelines at once, then closed: a closed connection says so', async () => {

@@ -18,7 +18,7 @@ let nodes: readonly NodeSnapshot[] = [];
 const clusterId = new Map<NodeSnapshot, string>();
 
 beforeAll(async () => {
-  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 2000 }));
+  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 5000 }));
   id = t.id;
   nodes = t.nodes;
   for (const n of nodes) clusterId.set(n, selfPeer(n)?.id ?? '');
@@ -78,7 +78,9 @@ test('open slots in every way', { timeout: 120_000 }, async () => {
   await wellAgain();
 });
 
-test('clients need not reach the container’s address if redirections name another', async () => {
+test('clients need not reach the container’s address if redirections name another', {
+  tags: ['release'],
+}, async () => {
   const { monitor } = fixture;
   const round = {
     engine: await fixture.engine(),
@@ -100,7 +102,7 @@ test('clients need not reach the container’s address if redirections name anot
   expect((await gatherEvidence(hidden, undefined, round)).addressReachable).toBe(true);
 });
 
-test('several importing nodes with keys, which redis-cli gives up on', async () => {
+test('several importing nodes with keys, which redis-cli gives up on', { tags: ['release'] }, async () => {
   const key = await keyIn(SLOT, 0);
   await mark(2, 'IMPORTING', 0);
   await mark(4, 'IMPORTING', 0);
@@ -134,7 +136,9 @@ test('slots that nobody owns, with a key in one, and what full coverage makes of
   await wellAgain();
 });
 
-test('an owner that gave up slots which all others still count as its own', async () => {
+test('an owner that gave up slots which all others still count as its own', {
+  tags: ['release'],
+}, async () => {
   await setEverywhere('cluster-require-full-coverage', 'no');
   await say(0, 'DELSLOTSRANGE', String(SLOT), String(SLOT + 1));
   const [found] = await watch.expect(id, ['unassigned-slots']);
@@ -153,7 +157,7 @@ test('a master without replica', async () => {
   await wellAgain();
 });
 
-test('a node that left the cluster', async () => {
+test('a node that left the cluster', { tags: ['release'], timeout: 120_000 }, async () => {
   await say(5, 'RESET', 'HARD');
   const found = await watch.expect(id, ['bare-master', 'leftovers', 'strangers'], 30_000);
   const stranger = found.find((f) => f.rule === 'strangers');
@@ -174,9 +178,12 @@ test('a node that left the cluster', async () => {
     }
   }
   await wellAgain();
-}, 120_000);
+});
 
-test('a node that is cut off from its network', { tags: ['docker'], timeout: 120_000 }, async () => {
+test('a node that is cut off from its network', {
+  tags: ['docker', 'release'],
+  timeout: 120_000,
+}, async () => {
   const { networkName = '', name, ip = '' } = containerOf(at(1));
   await docker('network', 'disconnect', networkName, name);
   // That its master has no replica now is a consequence, and ends with the same repair.
@@ -187,7 +194,7 @@ test('a node that is cut off from its network', { tags: ['docker'], timeout: 120
   await wellAgain();
 });
 
-test('a master and its replica are away', async () => {
+test('a master and its replica are away', { tags: ['release'], timeout: 120_000 }, async () => {
   await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(0)).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const found = await watch.expect(id, ['owner-away', 'refuses-all'], 30_000);
@@ -215,7 +222,7 @@ test('a master and its replica are away', async () => {
   await docker('start', containerOf(at(0)).name, containerOf(at(1)).name);
   await fixture.see(id, 'started', 8000, (t) => t.nodes[1]?.container?.state === 'running');
   await wellAgain();
-}, 120_000);
+});
 
 test('a master that was killed is what its successor lacks as a replica', async () => {
   const dead = fixture.get(id).nodes.find((n) => observedRole(n) === 'master') as NodeSnapshot;
@@ -226,7 +233,7 @@ test('a master that was killed is what its successor lacks as a replica', async 
   await wellAgain();
 }, 120_000);
 
-test('the majority of the masters is lost', async () => {
+test('the majority of the masters is lost', { tags: ['release'], timeout: 120_000 }, async () => {
   const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
   const names = masters.slice(0, 2).map((n) => containerOf(n).name);
   await docker('kill', ...names);
@@ -241,9 +248,9 @@ test('the majority of the masters is lost', async () => {
   await docker('start', ...names);
   await fixture.see(id, 'started', 8000, (t) => t.nodes.every((n) => n.container?.state === 'running'));
   await wellAgain();
-}, 120_000);
+});
 
-test('a node that is gone for good', async () => {
+test('a node that is gone for good', { tags: ['release'] }, async () => {
   const replica = fixture.get(id).nodes.find((n) => observedRole(n) === 'replica');
   await docker('rm', '-f', replica?.container?.name ?? '');
   await docker('volume', 'rm', replica?.container?.volumeName ?? '');

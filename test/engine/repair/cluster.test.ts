@@ -19,7 +19,7 @@ const repairer = new Repairer(fixture.monitor);
 let id = '';
 
 beforeAll(async () => {
-  id = (await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 2000 }))).id;
+  id = (await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 5000 }))).id;
 });
 afterAll(async () => {
   repairer.dispose();
@@ -68,9 +68,7 @@ const well = (topologyId = id) =>
     ),
   );
 
-test('slots that nobody serves go back to the one that holds their keys', {
-  tags: ['core', 'prefer-docker'],
-}, async () => {
+test('slots that nobody serves go back to the one that holds their keys', { tags: ['core'] }, async () => {
   const key = 'orphan';
   const owner = ownerOf(keySlot(key));
   await say(owner, 'SET', key, 'kept');
@@ -163,7 +161,10 @@ test.each(['owner', 'other'] as const)(
   60_000,
 );
 
-test('the advice for a key with two values keeps the one that clients see', async () => {
+test('the advice for a key with two values keeps the one that clients see', {
+  tags: ['release'],
+  timeout: 60_000,
+}, async () => {
   const key = 'contested-by-hand';
   const owner = ownerOf(keySlot(key));
   const [other] = others(owner);
@@ -181,7 +182,7 @@ test('the advice for a key with two values keeps the one that clients see', asyn
   await repairer.repair(id, await repairOf('open-slots'));
   expect(await say(owner, 'GET', key)).toBe('one');
   await well();
-}, 60_000);
+});
 
 test.each(['owner', 'other'] as const)(
   'no copy of a key is deleted once another operation may have taken over (%s)',
@@ -238,6 +239,7 @@ test('two nodes import with keys, which redis-cli gives up on: all keys come hom
 
 test.each([0, 1])(
   'a slot that is plainly half moved: the user chooses (%s)',
+  { tags: ['release'], timeout: 60_000 },
   async (way) => {
     const key = `half-${way}`;
     const slot = keySlot(key);
@@ -256,7 +258,6 @@ test.each([0, 1])(
     expect(now.id).toBe(way === 0 ? target.id : owner.id);
     expect(await say(now, 'GET', key)).toBe('here');
   },
-  60_000,
 );
 
 test('a plan that is no longer true is not carried out', async () => {
@@ -277,6 +278,7 @@ test.each([
   ['address', 'cluster-announce-ip', '127.254.254.254'],
 ])(
   'a node that announces a wrong %s sends clients nowhere until that is corrected',
+  { tags: ['release'], timeout: 60_000 },
   async (_, name, value) => {
     const [one] = masters();
     if (!one) throw new Error('a master');
@@ -297,7 +299,6 @@ test.each([
     await well();
     expect(await repairer.wrong(id)).toEqual([]);
   },
-  60_000,
 );
 
 test('a node that was started with a copy of its master’s nodes.conf gets an id of its own', async () => {
@@ -329,7 +330,10 @@ test('a node that was started with a copy of its master’s nodes.conf gets an i
   expect(await say(one, 'GET', keyOf(one))).toBe('kept');
 }, 90_000);
 
-test('most masters are lost: replicas take over, and slots of a silent owner are never given away', async () => {
+test('most masters are lost: replicas take over, and slots of a silent owner are never given away', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const [one, two] = masters();
   if (!one || !two) throw new Error('masters');
   await killNodes(fixture.monitor, [one.id, two.id], work());
@@ -349,4 +353,4 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
   await repairer.repair(id, repair);
   await startNodes(fixture.monitor, [one.id, two.id], work());
   await well();
-}, 120_000);
+});

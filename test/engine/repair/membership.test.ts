@@ -8,7 +8,7 @@ import { BrokenCluster } from './broken-cluster';
 
 /** Who belongs to a cluster, follows whom and claims what: broken in one way after another, found, and mended. */
 const testbed = new BrokenCluster();
-beforeAll(() => testbed.build('valkey/valkey:8.1', { replicasPerMaster: 2, nodeTimeoutMs: 2000 }), 90_000);
+beforeAll(() => testbed.build('valkey/valkey:8.1', { replicasPerMaster: 2, nodeTimeoutMs: 5000 }), 90_000);
 afterEach(() => testbed.allKeysAreThere());
 afterAll(() => testbed.dispose(), 60_000);
 
@@ -20,15 +20,21 @@ const three = () => {
 const moveTo = (replica: NodeSnapshot | undefined, master: NodeSnapshot) =>
   replica ? testbed.say(replica, 'REPLICATE', testbed.clusterId(master)) : undefined;
 
-test('replicas that are spread unevenly are spread evenly', async () => {
+test('replicas that are spread unevenly are spread evenly', {
+  tags: ['release'],
+  timeout: 90_000,
+}, async () => {
   const [a, b] = three();
   await moveTo(b.replicas[0], a.master);
   const said = await testbed.repair('uneven-replicas');
   expect(said).toEqual([expect.stringMatching(/: CLUSTER REPLICATE [0-9a-f]{40}$/)]);
   expect(testbed.spread()).toEqual([2, 2, 2]);
-}, 90_000);
+});
 
-test('a master without replica gets one of the master that has most; the rest is spread then', async () => {
+test('a master without replica gets one of the master that has most; the rest is spread then', {
+  tags: ['release'],
+  timeout: 90_000,
+}, async () => {
   const [a, b] = three();
   for (const replica of b.replicas) await moveTo(replica, a.master);
   const found = await testbed.watch.expect(testbed.id, ['bare-master'], 30_000);
@@ -37,9 +43,12 @@ test('a master without replica gets one of the master that has most; the rest is
   expect(testbed.spread()).toEqual([3, 2, 1]);
   await testbed.repair('uneven-replicas');
   expect(testbed.spread()).toEqual([2, 2, 2]);
-}, 90_000);
+});
 
-test('a node that left meets the others again, what it was is forgotten, and it serves a master without replica', async () => {
+test('a node that left meets the others again, what it was is forgotten, and it serves a master without replica', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const [a, , c] = three();
   const [left, other] = c.replicas;
   if (!left) throw new Error('a replica');
@@ -58,11 +67,11 @@ test('a node that left meets the others again, what it was is forgotten, and it 
   expect(attached).toMatch(new RegExp(`^${left.name}: CLUSTER REPLICATE`));
   expect(testbed.spread()).toEqual([3, 2, 1]);
   await testbed.repair('uneven-replicas');
-}, 120_000);
+});
 
 test('masters that took the same epoch while they could not reach each other get epochs of their own', {
+  tags: ['docker', 'release'],
   timeout: 120_000,
-  tags: ['docker'],
 }, async () => {
   const [a, b] = three();
   const ipB = b.master.container?.ip ?? '';

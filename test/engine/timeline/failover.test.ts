@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import type { EngineEvent } from '../../../src/docker/events';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
@@ -44,6 +45,15 @@ async function eventually<T>(look: () => T | undefined | false, withinMs: number
   }
 }
 
+const listenersOf = async (sentinel: NodeSnapshot): Promise<number> =>
+  String(await fixture.run(sentinel, 'CLIENT', 'LIST')).match(/ psub=2 /g)?.length ?? 0;
+
+/** The connections to the sentinels are made when somebody looks, and what they publish before that is missed. */
+async function sentinelsAreHeard({ nodes }: TopologySnapshot): Promise<void> {
+  for (const sentinel of nodes.filter(({ intended }) => intended === 'sentinel'))
+    await expect.poll(() => listenersOf(sentinel)).toBe(1);
+}
+
 onServers('redis:7.0', (image) => {
   test('sentinel: a killed master is one failover, whose steps stand in their order', async () => {
     // Long enough for every replica to follow, which is one of the steps.
@@ -51,8 +61,7 @@ onServers('redis:7.0', (image) => {
     const t = await fixture.create(await fixture.spec('sentinel', image, timeouts));
     await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     const old = node(t, (n) => observedRole(n) === 'master');
-    // The sentinels' connections are made when somebody looks.
-    await new Promise((r) => setTimeout(r, 1000));
+    await sentinelsAreHeard(t);
     await killNodes(fixture.monitor, [old.id], work());
     // If none of them wins the vote at once, they wait for twice the failover timeout.
     await eventually(() => words(failovers(t.id)[0]).some((w) => /complete/.test(w)), 80_000, 'complete');
@@ -90,7 +99,7 @@ onServers('redis:7.0', (image) => {
     await removeTopology(fixture.monitor, t.id, work());
   }, 180_000);
 
-  test('cluster: a killed master is one failover, as the nodes tell it', async () => {
+  test('cluster: a killed master is one failover, as the nodes tell it', { tags: ['release'] }, async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
     const old = node(t, (n) => observedRole(n) === 'master');
@@ -114,9 +123,9 @@ onServers('redis:7.0', (image) => {
 });
 
 test('what the engine and the sentinels tell is there at once', async () => {
-  const t = await fixture.create(await fixture.spec('sentinel', 'redis:7.0', { downAfterMs: 1000 }));
+  const t = await fixture.create(await fixture.spec('sentinel', 'redis:7.0'));
   await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
-  await new Promise((r) => setTimeout(r, 1000));
+  await sentinelsAreHeard(t);
   const late: number[] = [];
   const seen = new Map<string, number>();
   const end = timelines.onChange(() => {
@@ -143,7 +152,7 @@ test('what the engine and the sentinels tell is there at once', async () => {
   expect(events.length).toBeGreaterThan(1);
   // A sentinel publishes a word that nobody has words for: from there to the timeline.
   const sentinel = node(t, (n) => n.intended === 'sentinel');
-  await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '1500');
+  await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
   await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
   await eventually(
     () => timelines.latest(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
@@ -154,11 +163,8 @@ test('what the engine and the sentinels tell is there at once', async () => {
   endEvents();
 
   // Nobody looks: nothing is listening either.
-  const listening = async () =>
-    String(await fixture.run(sentinel, 'CLIENT', 'LIST')).match(/ psub=2 /g)?.length ?? 0;
-  expect(await listening()).toBe(1);
+  expect(await listenersOf(sentinel)).toBe(1);
   fixture.monitor.attention('test', undefined);
-  await new Promise((r) => setTimeout(r, 300));
-  expect(await listening()).toBe(0);
+  await expect.poll(() => listenersOf(sentinel)).toBe(0);
   await removeTopology(fixture.monitor, t.id, work());
 });

@@ -77,7 +77,9 @@ test('a cluster with one shard is healthy only if a provider runs it', async () 
   expect(await verdictAt(dragonfly)).toEqual(['ok', 2, 'too-few-masters info']);
 });
 
-test('a cluster node whose announced host name does not resolve is asked at its address', async () => {
+test('a cluster node whose announced host name does not resolve is asked at its address', {
+  tags: ['release'],
+}, async () => {
   const [master] = await oneShard('cluster-announce-hostname node.test');
   await says(master, ['CLUSTER', 'NODES'], /node\.test.*node\.test/s);
   const error = Object.assign(new Error('getaddrinfo ENOTFOUND node.test'), { code: 'ENOTFOUND' });
@@ -94,7 +96,7 @@ test('a cluster node whose announced host name does not resolve is asked at its 
 test.each([
   ['closes the connection', (client: Socket) => client.end()],
   ['returns an error', (client: Socket) => client.write("-ERR unknown command 'INFO'\r\n")],
-])('what answers PING, but %s at INFO, is called a proxy', async (_, refuse) => {
+])('what answers PING, but %s at INFO, is called a proxy', { tags: ['release'] }, async (_, refuse) => {
   const address = await listen((client) =>
     client.on('data', (data) => {
       for (const [command] of String(data).matchAll(/PING|SETNAME|INFO/g))
@@ -145,7 +147,9 @@ test('when the named master dies, the advice begins with starting it, and the ne
   });
 });
 
-test('a replica that announces its master’s port is the cause when that replicates itself, and the commands fix both', async () => {
+test('a replica that announces its master’s port is the cause when that replicates itself, and the commands fix both', {
+  tags: ['release'],
+}, async () => {
   const master = await servers.start();
   const replica = await servers.start(
     `replicaof 127.0.0.1 ${master.port}`,
@@ -174,7 +178,9 @@ test('a password that only the replicas were given is the first finding', async 
   expect(findings.slice(0, 2).map(({ rule }) => rule)).toEqual(['master-lacks-password', 'sync-fails']);
 });
 
-test('a server that is named both directly and through a load balancer is asked directly', async () => {
+test('a server that is named both directly and through a load balancer is asked directly', {
+  tags: ['release'],
+}, async () => {
   const masters = [await servers.start(), await servers.start()];
   let connections = 0;
   const balancer = await listen((client) => {
@@ -187,7 +193,9 @@ test('a server that is named both directly and through a load balancer is asked 
   expect(topology.sharedAddresses).toEqual([balancer]);
 });
 
-test('a cluster that has lost its only master gets the command that promotes the replica', async () => {
+test('a cluster that has lost its only master gets the command that promotes the replica', {
+  tags: ['release'],
+}, async () => {
   const [master, replica] = await oneShard('cluster-node-timeout 500');
   await master.ask('SET', 'kept', 'yes');
   await says(replica, ['DBSIZE'], /^1/);
@@ -201,7 +209,9 @@ test('a cluster that has lost its only master gets the command that promotes the
   expect(await replica.ask('GET', 'kept')).toMatch(/^yes/);
 });
 
-test('a sentinel whose command SENTINEL is renamed is the cause, and is not called dead', async () => {
+test('a sentinel whose command SENTINEL is renamed is the cause, and is not called dead', {
+  tags: ['release'],
+}, async () => {
   const master = await servers.start();
   const monitors = `sentinel monitor shop 127.0.0.1 ${master.port} 1`;
   const sentinel = await servers.start(monitors, 'rename-command SENTINEL XSENTINEL');

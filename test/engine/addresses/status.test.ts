@@ -84,7 +84,7 @@ test('a cluster seen through one forwarded port raises no alarm until its nodes 
   expect(await first.ask('CLUSTER', 'NODES')).toMatch(new RegExp(line));
 });
 
-test('uncovered slots are found, and the printed commands cover them', async () => {
+test('uncovered slots are found, and the printed commands cover them', { tags: ['release'] }, async () => {
   const nodes = await servers.cluster(0);
   for (const node of nodes) await node.ask('CLUSTER', 'DELSLOTSRANGE', 0, 99);
   const { code, findings } = await status(nodes[1].address);
@@ -94,7 +94,9 @@ test('uncovered slots are found, and the printed commands cover them', async () 
   for (const node of nodes) await says(node, ['CLUSTER', 'INFO'], /cluster_slots_assigned:16384/);
 });
 
-test('Sentinel is found from any server, by a user who may not run CONFIG', async () => {
+test('Sentinel is found from any server, by a user who may not run CONFIG', {
+  tags: ['release'],
+}, async () => {
   const lines = ['requirepass admin', 'masterauth admin', 'user viewer on >s3cret ~* &* +@all -config'];
   const master = await servers.start(...lines);
   const replica = await servers.replicaOf(master, ...lines);
@@ -146,14 +148,18 @@ test('a password goes to an announced address only with consent', async () => {
   });
 });
 
-test('an unrelated server at an announced address is not taken for a second master', async () => {
+test('an unrelated server at an announced address is not taken for a second master', {
+  tags: ['release'],
+}, async () => {
   const [master, unrelated] = [await servers.start(), await servers.start()];
   await servers.start(`replicaof 127.0.0.1 ${master.port}`, `replica-announce-port ${unrelated.port}`);
   await says(master, ['INFO'], /state=online/);
   expect(await status(master.address)).toMatchObject({ findings: [], roles: ['master', 'outOfReach'] });
 });
 
-test('a wrong address, password, protocol or certificate gets its own error', async () => {
+test('a wrong address, password, protocol or certificate gets its own error', {
+  tags: ['release'],
+}, async () => {
   const { folder, serverCert, serverKey } = await makeCertificates(servers.folder, '127.0.0.1');
   const ca = ['--cacert', join(folder, 'ca.pem')];
   const own = [...ca, '--cert', join(folder, 'cert.pem'), '--key', join(folder, 'key.pem')];
@@ -191,7 +197,9 @@ test('a wrong address, password, protocol or certificate gets its own error', as
   expect((await cli('status', `rediss://${tls.address}`, ...own)).code).toBe(0);
 });
 
-test('a replica with an old password does not make its master look down, and the report’s commands fix it', async () => {
+test('a replica with an old password does not make its master look down, and the report’s commands fix it', {
+  tags: ['release'],
+}, async () => {
   const master = await servers.start('requirepass s3cret', 'masterauth s3cret');
   const replica = await servers.start(
     'requirepass s3cret',

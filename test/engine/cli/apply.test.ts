@@ -70,7 +70,7 @@ test('a file is not applied to a missing topology, nor to that of another file u
   expect(await succeed('apply', other.path, '--to', file.name, '--dry-run')).toContain('→ 5');
 });
 
-test('another shape is refused, and a copy gets it with all data', async () => {
+test('another shape is refused, and a copy gets it with all data', { tags: ['release'] }, async () => {
   const wanted = await project.contents(file.name);
   const copy = (await fixture.spec('cluster', 'redis:8.0')).name;
   file.edit({ shape: 'cluster', masters: 2 });
@@ -89,7 +89,7 @@ test('another shape is refused, and a copy gets it with all data', async () => {
   await succeed('down', file.path);
 });
 
-test('a copy that is canceled while its data is loaded leaves nothing', async () => {
+test('a copy that is canceled while its data is loaded leaves nothing', { tags: ['release'] }, async () => {
   const copy = (await fixture.spec('replication', 'redis:8.0')).name;
   const copying = start('--verbose', 'apply', file.name, '--replicas', '0', '--copy-to', copy);
   for await (const line of copying.lines) if (line.startsWith(`Loading ${file.name}`)) break;
@@ -99,7 +99,7 @@ test('a copy that is canceled while its data is loaded leaves nothing', async ()
   expect(await savedVolumes(await fixture.engine(), file.name)).toEqual([]);
 });
 
-test('a copy keeps the password and the master name that programs use', async () => {
+test('a copy keeps the password and the master name that programs use', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('sentinel', 'redis:8.0', {
     auth: 'password',
     replicas: 1,
@@ -117,7 +117,9 @@ test('a copy keeps the password and the master name that programs use', async ()
   });
 });
 
-test('a copy gets the ports that are asked for, and other ACL rules of our users are not called manual', async () => {
+test('a copy gets the ports that are asked for, and other ACL rules of our users are not called manual', {
+  tags: ['release'],
+}, async () => {
   const spec = await fixture.spec('replication', 'redis:7.0', { auth: 'users', replicas: 0 });
   await fixture.create(spec);
   await apply(spec.name, '--image', 'redis:8.0');

@@ -35,24 +35,28 @@ async function expectLoss({ name }: NodeSnapshot, ...command: string[]): Promise
   expect((await remarks(...command)).slice(0, 2)).toEqual([expect.stringContaining(name), REFUSED]);
 }
 
-test('a dry run names the replica that is too small to be master, and fails if the master could not follow it', () =>
-  withTopology(fixture, 'replication', { replicas: 1 }, async (topology) => {
-    const [master, replica] = [node(topology, isMaster), node(topology, (one) => !isMaster(one))];
-    await fill(master);
-    expect(await remarks('failover', topology.name)).not.toContain(REFUSED);
-    await limit(replica);
-    await expectLoss(replica, 'failover', topology.name);
-    await expectLoss(replica, 'remove-node', topology.name, master.name);
-    const accepted = await remarks('failover', topology.name, '--accept-loss');
-    expect(accepted[0]).toContain('maxmemory');
-    expect(accepted).not.toContain(REFUSED);
-    await fixture.run(replica, 'ACL', 'SETUSER', 'default', '-psync');
-    expect(await cli('failover', topology.name, '--dry-run')).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('PSYNC'),
-    });
-    expect(await fixture.run(master, 'ROLE')).toContain('master');
-  }));
+test(
+  'a dry run names the replica that is too small to be master, and fails if the master could not follow it',
+  { tags: ['release'] },
+  () =>
+    withTopology(fixture, 'replication', { replicas: 1 }, async (topology) => {
+      const [master, replica] = [node(topology, isMaster), node(topology, (one) => !isMaster(one))];
+      await fill(master);
+      expect(await remarks('failover', topology.name)).not.toContain(REFUSED);
+      await limit(replica);
+      await expectLoss(replica, 'failover', topology.name);
+      await expectLoss(replica, 'remove-node', topology.name, master.name);
+      const accepted = await remarks('failover', topology.name, '--accept-loss');
+      expect(accepted[0]).toContain('maxmemory');
+      expect(accepted).not.toContain(REFUSED);
+      await fixture.run(replica, 'ACL', 'SETUSER', 'default', '-psync');
+      expect(await cli('failover', topology.name, '--dry-run')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('PSYNC'),
+      });
+      expect(await fixture.run(master, 'ROLE')).toContain('master');
+    }),
+);
 
 test('a dry run names the master that has no room for slots, and moves no key', () =>
   withTopology(fixture, 'cluster', { masters: 2, replicasPerMaster: 0 }, async (topology) => {
@@ -67,20 +71,24 @@ test('a dry run names the master that has no room for slots, and moves no key', 
     expect([await fixture.run(source, 'DBSIZE'), await fixture.run(target, 'DBSIZE')]).toEqual([100, 0]);
   }));
 
-test('a dry run names the master that has no room for a backup or file, and leaves data and backups as they are', () =>
-  withTopology(fixture, 'replication', { replicas: 0 }, async (topology) => {
-    const folder = mkdtempSync(join(tmpdir(), 'dry-run-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const master = node(topology, isMaster);
-    await fill(master);
-    const { id } = JSON.parse(await succeed('backup', topology.name, '--json'));
-    await succeed('export-backup', id, folder);
-    await fixture.run(master, 'FLUSHALL');
-    await fixture.run(master, 'SET', 'current', '1');
-    expect(await remarks('restore', topology.name, id)).not.toContain(REFUSED);
-    await limit(master);
-    await expectLoss(master, 'restore', topology.name, id);
-    await expectLoss(master, 'import', topology.name, folder);
-    expect(await fixture.run(master, 'KEYS', '*')).toEqual(['current']);
-    expect(await backupsOf(fixture, topology)).toEqual([id]);
-  }));
+test(
+  'a dry run names the master that has no room for a backup or file, and leaves data and backups as they are',
+  { tags: ['release'] },
+  () =>
+    withTopology(fixture, 'replication', { replicas: 0 }, async (topology) => {
+      const folder = mkdtempSync(join(tmpdir(), 'dry-run-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const master = node(topology, isMaster);
+      await fill(master);
+      const { id } = JSON.parse(await succeed('backup', topology.name, '--json'));
+      await succeed('export-backup', id, folder);
+      await fixture.run(master, 'FLUSHALL');
+      await fixture.run(master, 'SET', 'current', '1');
+      expect(await remarks('restore', topology.name, id)).not.toContain(REFUSED);
+      await limit(master);
+      await expectLoss(master, 'restore', topology.name, id);
+      await expectLoss(master, 'import', topology.name, folder);
+      expect(await fixture.run(master, 'KEYS', '*')).toEqual(['current']);
+      expect(await backupsOf(fixture, topology)).toEqual([id]);
+    }),
+);

@@ -16,7 +16,9 @@ afterAll(() => fixture.dispose());
 
 const wanted = { image: 'redis:8.0', replicas: 1 };
 
-test('a topology is removed although a test that ran out of time is still failing it over', async () => {
+test('a topology is removed although a test that ran out of time is still failing it over', {
+  tags: ['release'],
+}, async () => {
   let onStep: () => void = () => {};
   const redis = await startTopology({ ...wanted, onStep: () => onStep() });
   const begun = new Promise<void>((resolve) => {
@@ -37,7 +39,9 @@ startTopology(${JSON.stringify(wanted)}).then((redis) => {
   process.stdin.once('end', () => redis.remove().catch((error) => console.log(error.message))).resume();
 });`;
 
-test('a process that cannot remove its topology ends all the same, and the next one removes it', async () => {
+test('a process that cannot remove its topology ends all the same, and the next one removes it', {
+  tags: ['release'],
+}, async () => {
   const child = spawn(process.execPath, ['--import', 'tsx', '-e', PROGRAM], { cwd: projectDir });
   onTestFinished(() => void child.kill('SIGKILL'));
   const [said] = await once(child.stdout, 'data');
@@ -83,7 +87,9 @@ test('a test chooses the password, moves slots, restarts a node, drills and read
   await expect(redis.kill('master')).rejects.toThrow(`${redis.name} has been removed`);
 });
 
-test('a test changes the version under its client, and no backup outlives it', async () => {
+test('a test changes the version under its client, and no backup outlives it', {
+  tags: ['release'],
+}, async () => {
   const redis = await startTopology({ image: 'redis:7.0', replicas: 0 });
   onTestFinished(() => redis.remove());
   // The server is away for a moment.

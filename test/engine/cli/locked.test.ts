@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
 import { ByHand } from '../../fixtures/by-hand';

@@ -78,7 +78,7 @@ test('an assistant creates and changes a cluster, has a master killed, reads the
   expect(await fixture.leftovers(name)).toEqual([]);
 });
 
-test('a server that is told to end during a creation leaves nothing', async () => {
+test('a server that is told to end during a creation leaves nothing', { tags: ['release'] }, async () => {
   const { name, firstPort } = await fixture.spec('cluster', 'redis:8.0');
   const wanted = { name, firstPort, shape: 'cluster', image: 'redis:8.0' };
   const transport = new StdioClientTransport(server);

@@ -76,7 +76,9 @@ test('a finding is shown with its repair, and repaired once that is agreed to', 
   expect((await json('diagnose')).report).toContain(`# ${shop.name}`);
 });
 
-test('a drill that is not as expected fails the job, with reports that say why', async () => {
+test('a drill that is not as expected fails the job, with reports that say why', {
+  tags: ['release'],
+}, async () => {
   const [junit, markdown] = [join(folder, 'drill.xml'), join(folder, 'drill.md')];
   const limits = ['--max-outage', '100ms', '--max-lost', '1000'];
   const drill = await cli('drill', shop.name, ...limits, '--junit', junit, '--markdown', markdown);

@@ -81,7 +81,7 @@ test('an empty project installs the package, and its tests survive a failover', 
   await expectRemoved(said);
 });
 
-test('the cluster of the vitest example loses a master, but no key', () => {
+test('the cluster of the vitest example loses a master, but no key', { tags: ['release'] }, () => {
   const name = 'cluster.test.ts';
   write(name, documented("from 'vitest'"));
   symlinkSync(join(projectDir, 'node_modules/vitest'), join(project, 'node_modules/vitest'));
@@ -108,10 +108,13 @@ test('the Python example survives a failover', { tags: ['release'] }, async () =
   ).toContain('is now master');
 });
 
-test('the tutorial fails a drill and the cluster check, and passes them after its fixes', async () => {
+test('the tutorial fails a drill and the cluster check, and passes them after its fixes', {
+  tags: ['release'],
+  timeout: 360_000,
+}, async () => {
   write('server.js', readFileSync(join(projectDir, 'docs/examples/server.js'), 'utf8'));
   expect(await followTutorial(project)).toEqual([1, 0, 1, 0]);
-}, 360_000);
+});
 
 interface Jobs {
   readonly github: { jobs: { test: { steps: { run?: string }[] } } };
@@ -130,7 +133,9 @@ test('the jobs of GitHub and GitLab run the tests as they stand in the documenta
   }
 });
 
-test('without Docker, the package brings an engine of its own, and removes it when asked to', () => {
+test('without Docker, the package brings an engine of its own, and removes it when asked to', {
+  tags: ['release'],
+}, () => {
   const data = mkdtempSync(join(tmpdir(), 'no-docker-'));
   const env = { ...process.env, XDG_DATA_HOME: data };
   const cli = (...args: string[]) =>
@@ -172,7 +177,9 @@ console.log(wrong);
 client.disconnect();
 `;
 
-test('its types are complete, and a cluster that loses a master is gone at the end of its block', async () => {
+test('its types are complete, and a cluster that loses a master is gone at the end of its block', {
+  tags: ['release'],
+}, async () => {
   write('program.mts', TYPED);
   const types = ['--typeRoots', join(projectDir, 'node_modules/@types'), '--types', 'node'];
   const modules = ['--module', 'nodenext', '--target', 'es2023', '--lib', 'es2023,esnext.disposable'];

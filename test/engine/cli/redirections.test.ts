@@ -1,3 +1,4 @@
+// @module-tag release
 import { afterAll, expect, test } from 'vitest';
 import { CliSession } from '../../../src/app/cli-session';
 import { silentLog } from '../../../src/domain/log';

@@ -47,7 +47,9 @@ test('no program is sent to its own machine for a topology on another one', asyn
   expect(await cli('--engine', engine, 'down', name)).toMatchObject({ code: 0 });
 });
 
-test('no program is started in a container that has the engine’s socket, but not its ports', async () => {
+test('no program is started in a container that has the engine’s socket, but not its ports', {
+  tags: ['release'],
+}, async () => {
   // Such a container has a network of its own. Only root may create one without a new user.
   const alone = ['--net', ...(process.getuid?.() === 0 ? [] : ['--map-root-user'])];
   const run = `exec ${COMMAND} run --image redis:8.0 -- echo started`;

@@ -136,7 +136,7 @@ const LASTING: readonly (readonly [string, TopologyOptions, (redis: TestTopology
   ],
 ];
 
-test.for(LASTING)('after %s, the topology is replaced', async ([, options, dirty]) => {
+test.for(LASTING)('after %s, the topology is replaced', { tags: ['release'] }, async ([, options, dirty]) => {
   const run = runsOf(options);
   const first = await run();
   const fresh = await stateOf(first);
@@ -161,7 +161,7 @@ test('one that was changed while unused, or that a program is still connected to
   expect([...(await fixture.leftovers(first.name)), ...(await fixture.leftovers(second.name))]).toEqual([]);
 });
 
-test('a restart does not bring back what an earlier run saved', async () => {
+test('a restart does not bring back what an earlier run saved', { tags: ['release'] }, async () => {
   const run = runsOf({ replicas: 0, persistence: 'none' });
   const first = await run();
   await send(first.nodes[0], 'SET a 1', 'SAVE');
@@ -173,7 +173,9 @@ test('a restart does not bring back what an earlier run saved', async () => {
   expect([second.name, await send(second.nodes[0], 'DBSIZE')]).toEqual([first.name, [0]]);
 });
 
-test('of runs at the same time, exactly one gets it; with TLS and users too, but not with another password', async () => {
+test('of runs at the same time, exactly one gets it; with TLS and users too, but not with another password', {
+  tags: ['release'],
+}, async () => {
   const run = runsOf({ replicas: 0, tls: true, auth: 'users', password: 'first-password' });
   const first = await run();
   await first.remove();
@@ -186,7 +188,9 @@ test('of runs at the same time, exactly one gets it; with TLS and users too, but
   expect((await run({ password: 'second-password' })).password).toBe('second-password');
 });
 
-test('any run removes an unused topology whose time is up, or whose port it needs', async () => {
+test('any run removes an unused topology whose time is up, or whose port it needs', {
+  tags: ['release'],
+}, async () => {
   const [run, engine] = [runsOf(), await fixture.engine()];
   const [old, inTheWay, other] = [await run(), await run(), await run()];
   for (const redis of [old, inTheWay, other]) await redis.remove();
@@ -260,7 +264,9 @@ test.for(['INCR jobs', 'GET job', 'EVAL return 0'])(
   },
 );
 
-test('the replacement of one that a program has used gets other ports, even if chance picks the same', async () => {
+test('the replacement of one that a program has used gets other ports, even if chance picks the same', {
+  tags: ['release'],
+}, async () => {
   const run = runsOf();
   const first = await run();
   await first.remove();
@@ -279,7 +285,9 @@ test('the replacement of one that a program has used gets other ports, even if c
   expect(picks).toEqual([]);
 });
 
-test('a topology is not reused if localhost now leads to another server on its port', async () => {
+test('a topology is not reused if localhost now leads to another server on its port', {
+  tags: ['release'],
+}, async () => {
   const start = runsOf();
   const first = await start();
   await first.remove();

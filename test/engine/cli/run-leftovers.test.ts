@@ -66,7 +66,9 @@ test('a prune takes no topology from a run, and does not hide it once the run is
   await expectRemoved(run.id);
 });
 
-test('what a run has left is removed although its containers were pruned', async () => {
+test('what a run has left is removed although its containers were pruned', {
+  tags: ['release'],
+}, async () => {
   const run = await startRun();
   await fixture.monitor.relist();
   for (const node of fixture.get(run.id).nodes)
@@ -75,7 +77,9 @@ test('what a run has left is removed although its containers were pruned', async
   await expectRemoved(run.id);
 });
 
-test('a run that has lost its pin keeps its topology as long as it renews its lease', async () => {
+test('a run that has lost its pin keeps its topology as long as it renews its lease', {
+  tags: ['release'],
+}, async () => {
   const [run, engine] = [await startRun(), await fixture.engine()];
   await removeContainer(engine, (await readPins(engine)).get(run.id)?.containerId ?? '');
   await cleanUp(run.id);
@@ -98,7 +102,9 @@ test('an operation leaves a topology to the run that uses it, and otherwise keep
   expect(await stateOf(run.id)).toBeUndefined();
 });
 
-test('the run of an earlier version, which has only its container, keeps its topology until it is gone', async () => {
+test('the run of an earlier version, which has only its container, keeps its topology until it is gone', {
+  tags: ['release'],
+}, async () => {
   const [{ id }, engine] = [await fixture.create(await single()), await fixture.engine()];
   const guard = await holdContainer(engine, {
     name: `redis-topology-lab-run-${id}`,
@@ -116,7 +122,9 @@ test('the run of an earlier version, which has only its container, keeps its top
   await expectRemoved(id);
 });
 
-test('the offer of an earlier version marks its topology until an operation withdraws it', async () => {
+test('the offer of an earlier version marks its topology until an operation withdraws it', {
+  tags: ['release'],
+}, async () => {
   const { id } = await fixture.create(await single());
   await offer(fixture.get(id));
   expect(await stateOf(id)).toBe('reusable');

@@ -83,7 +83,7 @@ test('what a killed run left behind is removed by the next one, but nothing whos
   expect(await fixture.leftovers(suspended.name)).toEqual([]);
 });
 
-test('four runs at once do not disturb each other', async () => {
+test('four runs at once do not disturb each other', { tags: ['release'] }, async () => {
   const program = ['sh', '-c', 'echo $REDIS_TOPOLOGY $REDIS_PORT'];
   const shapes = ['sentinel', 'cluster', 'cluster', 'replication'];
   const runs = await Promise.all(shapes.map((shape) => cli('run', ...IMAGE, '-s', shape, '--', ...program)));
@@ -104,7 +104,7 @@ test('Ctrl-C ends a creation and leaves nothing', async () => {
   expect(await fixture.leftovers(name)).toEqual([]);
 });
 
-test('a closed terminal ends a creation and leaves nothing', async () => {
+test('a closed terminal ends a creation and leaves nothing', { tags: ['release'] }, async () => {
   const command = `${COMMAND} --verbose run ${IMAGE.join(' ')} -s cluster -- true`;
   const terminal = spawn('script', ['-qfec', command, '/dev/null'], { cwd: projectDir });
   let name = '';
@@ -117,7 +117,9 @@ test('a closed terminal ends a creation and leaves nothing', async () => {
   await expect.poll(() => fixture.leftovers(name), { timeout: 30_000 }).toEqual([]);
 });
 
-test('a program that does not end in time is stopped, and its topology removed', async () => {
+test('a program that does not end in time is stopped, and its topology removed', {
+  tags: ['release'],
+}, async () => {
   const run = await patient('--timeout', '20s');
   const { code, stderr, stdout } = await run.ended;
   expect({ code, stderr, stdout }).toEqual({
@@ -144,19 +146,21 @@ test('what cannot be done is said in words that are true here, and the exit code
   expect(nobody.stderr).toContain('Choose another engine with --engine');
 });
 
-test('a reader who leaves early does no harm', async () => {
+test('a reader who leaves early does no harm', { tags: ['release'] }, async () => {
   const run = start('ls', '--json');
   run.child.stdout?.destroy();
   await once(run.child, 'exit');
   expect(await run.ended).toMatchObject({ code: 0, stderr: '' });
 });
 
-test('a result that cannot be written is a failure', async () => {
+test('a result that cannot be written is a failure', { tags: ['release'] }, async () => {
   const shell = spawn('sh', ['-c', `${COMMAND} ls --json > /dev/full`], { cwd: projectDir });
   expect(await once(shell, 'exit')).toEqual([1, null]);
 });
 
-test('--keep-on-failure keeps the topology of a program that failed, also through the next run', async () => {
+test('--keep-on-failure keeps the topology of a program that failed, also through the next run', {
+  tags: ['release'],
+}, async () => {
   const run = (code: number, ...options: string[]) => {
     const program = `console.log(process.env.REDIS_TOPOLOGY, process.env.REDIS_SENTINEL_MASTER); process.exit(${code})`;
     return cli('run', ...IMAGE, '--keep-on-failure', ...options, process.execPath, '-e', program);

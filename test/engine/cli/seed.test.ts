@@ -43,7 +43,7 @@ test('a new cluster gets the data beside its file, and an existing one keeps its
   expect((await project.contents(name)).size).toBe(wanted.size + 1);
 });
 
-test('the program of “run” finds the data, also behind users and TLS', async () => {
+test('the program of “run” finds the data, also behind users and TLS', { tags: ['release'] }, async () => {
   const { path } = await project.file('replication', { replicas: 0, auth: 'users', tls: true, seed: 'data' });
   const seen = await succeed(
     'run',
@@ -56,7 +56,9 @@ test('the program of “run” finds the data, also behind users and TLS', async
   expect(JSON.parse(seen)).toMatchObject({ keys: wanted.size - 1 });
 });
 
-test('the library seeds the master and the replica of a Sentinel topology', async () => {
+test('the library seeds the master and the replica of a Sentinel topology', {
+  tags: ['release'],
+}, async () => {
   const redis = await startTopology({
     shape: 'sentinel',
     image: 'redis:8.0',
@@ -74,14 +76,16 @@ test.each([
   [{ seed: 'cut.rdb' }, /cut\.rdb .*The file is truncated/],
   [{ seed: 'data', image: 'redis:7.0' }, /too new for this image/],
   [{ seed: 'data', maxmemoryMb: 1 }, /memory.* was not created\. Change its settings, .*\(“seed”\)\.\n$/],
-])('%j names the cause and leaves nothing', async (fields, cause) => {
+])('%j names the cause and leaves nothing', { tags: ['release'] }, async (fields, cause) => {
   const { name, path } = await project.file('replication', { replicas: 0, ...fields });
   expect(await cli('up', path)).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(cause) });
   expect(await fixture.leftovers(name)).toEqual([]);
   expect(await savedVolumes(await fixture.engine(), name)).toEqual([]);
 });
 
-test('a creation that is killed before its data is loaded never passes as ready', async () => {
+test('a creation that is killed before its data is loaded never passes as ready', {
+  tags: ['release'],
+}, async () => {
   const { name, path } = await project.file('replication', { replicas: 0, seed: 'data' });
   const creation = start('--verbose', 'up', path);
   for await (const line of creation.lines) if (line.startsWith('Copying dump.rdb')) break;

@@ -26,7 +26,7 @@ afterAll(async () => {
   await fixture.dispose();
 });
 
-test('it has the chosen password, which only “env” prints', async () => {
+test('it has the chosen password, which only “env” prints', { tags: ['release'] }, async () => {
   expect(await succeed('env', name, '--format', 'dotenv')).toContain(`REDIS_PASSWORD='${PASSWORD}'\n`);
   expect(await up('another')).toMatchObject({
     code: 1,
@@ -50,7 +50,7 @@ test('it has the chosen password, which only “env” prints', async () => {
   });
 });
 
-test('“cli” passes on input, options and the exit code', async () => {
+test('“cli” passes on input, options and the exit code', { tags: ['release'] }, async () => {
   expect(await startWithInput('RPUSH l a b\nLLEN l\n', ['cli', name]).ended).toEqual({
     code: 0,
     stdout: '2\n2\n',
@@ -101,7 +101,7 @@ test('its only copy is given up only with --accept-loss', async () => {
   expect(await get()).not.toBe('in memory\n');
 });
 
-test('it is paused, killed and started, and “logs” and “verify” show it', async () => {
+test('it is paused, killed and started, and “logs” and “verify” show it', { tags: ['release'] }, async () => {
   const node = `${name}-${firstPort}`;
   expect(await succeed('pause', name, 'master')).toBe(`Paused ${node}\n`);
   expect(await succeed('unpause', name)).toBe(`Unpaused ${node}\n`);

@@ -59,7 +59,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
   expect(await fixture.leftovers(name)).toEqual([]);
 });
 
-test('options change what a file says', async () => {
+test('options change what a file says', { tags: ['release'] }, async () => {
   const file = join(folder, 'changed.redis-topology.json');
   writeFileSync(file, '{ "shape": "sentinel", "image": "redis:no-such-tag", "replicas": 1 }');
   const fewer = ['--image', 'redis:8.0', '--sentinels', '1'];
@@ -67,7 +67,9 @@ test('options change what a file says', async () => {
   expect(run).toEqual({ code: 0, stdout: expect.stringMatching(/^[\d.]+:\d+\n$/), stderr: '' });
 });
 
-test('a cluster that is run from a file redirects its clients to the published ports', async () => {
+test('a cluster that is run from a file redirects its clients to the published ports', {
+  tags: ['release'],
+}, async () => {
   const file = join(folder, 'cluster.redis-topology.json');
   writeFileSync(file, '{ "shape": "cluster", "image": "redis:8.0", "replicasPerMaster": 0 }');
   const hosts = `const redis = new (require('ioredis').Redis)(process.env.REDIS_URL);

@@ -2,6 +2,7 @@ import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library';
 import type { TopologyOptions } from '../../../src/cli/library-types';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { uniqueName } from '../../lab/run-record';
 
 async function setUp(options: TopologyOptions = {}) {
@@ -24,7 +25,7 @@ async function setUp(options: TopologyOptions = {}) {
   return { redis, client: connect(), connect };
 }
 
-test.for(['redis:7.0', 'redis:8.8', 'valkey/valkey:9.1'])(
+testRows([forRelease(['redis:7.0']), ['redis:8.8'], forRelease(['valkey/valkey:9.1'])])(
   '%s: finds keys behind large values, in subcommands, transactions and scripts, and keeps no value',
   async (image) => {
     const { redis, client } = await setUp({ image, auth: 'password' });

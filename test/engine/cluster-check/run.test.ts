@@ -93,7 +93,9 @@ test('a pipeline across nodes and refused commands are seen, and fail the run on
   );
 });
 
-test('a port that is built in leads through the forwarder, and the server’s own port is recorded too', async () => {
+test('a port that is built in leads through the forwarder, and the server’s own port is recorded too', {
+  tags: ['release'],
+}, async () => {
   const port = await freePort();
   const builtIn = `new (require('ioredis'))(${port}, '127.0.0.1')`;
   const { stdout, stderr } = await check(
@@ -107,7 +109,9 @@ test('a port that is built in leads through the forwarder, and the server’s ow
   expect(stdout).toContain(`--port ${port} --`);
 });
 
-test('the last commands of a program are checked, although it does not wait for their replies', async () => {
+test('the last commands of a program are checked, although it does not wait for their replies', {
+  tags: ['release'],
+}, async () => {
   const program = `const socket = net.connect(process.env.REDIS_PORT, '127.0.0.1', () =>
     socket.write('MSETNX a 1 b 2\\r\\n', () => process.exit(0)));`;
   const { code, stdout } = await cli(
@@ -123,7 +127,9 @@ test('the last commands of a program are checked, although it does not wait for 
   expect([code, stdout]).toEqual([1, expect.stringContaining('MSETNX a b')]);
 });
 
-test('flushes between tests are called clean-up, and still count until they are accepted', async () => {
+test('flushes between tests are called clean-up, and still count until they are accepted', {
+  tags: ['release'],
+}, async () => {
   const { code, stdout } = await check("redis.get('a'), redis.flushdb()");
   expect([code, stdout]).toEqual([1, expect.stringContaining('seems to be only your tests’ clean-up')]);
   expect(stdout).not.toContain('Not ready');

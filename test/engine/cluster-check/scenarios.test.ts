@@ -14,6 +14,7 @@ import { plainClusterCheck } from '../../../src/cli/plain-cluster-check';
 import type { Outcome } from '../../../src/domain/cluster-check/finding';
 import { silentLog } from '../../../src/domain/log';
 import { NEVER } from '../../../src/domain/operation-context';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { projectDir } from '../../lab/paths';
 import { type RunResult, tryRun } from '../../lab/run';
 import { uniqueName } from '../../lab/run-record';
@@ -156,14 +157,22 @@ async function compare(
   expect(fixed.code, report + fixed.stderr).toBe(0);
 }
 
-test.for(NODE)('%s: reported as %s; on a cluster: %s', async (scenario) =>
+/** Every outcome and every truth, for each change. The other scenarios run before a release. */
+const SAMPLE = ['BullMQ', 'ioredis KEYS', 'bee-queue', 'node-redis MGET', 'BullMQ with a hash tag'];
+const NODE_ROWS = NODE.map((row) => (SAMPLE.includes(row[0]) ? row : forRelease(row)));
+
+testRows(NODE_ROWS)('%s: reported as %s; on a cluster: %s', async (...scenario) =>
   compare(scenario, process.execPath, 'scenarios.cjs', { LIBRARIES: await nodeLibraries() }),
 );
 
-test.for(DEBIAN_PYTHON)('Debian’s redis-py, %s: reported as %s; on a cluster: %s', async (scenario) =>
-  compare(scenario, await debianPython(), 'scenarios.py'),
+test.for(DEBIAN_PYTHON)(
+  'Debian’s redis-py, %s: reported as %s; on a cluster: %s',
+  { tags: ['release'] },
+  async (scenario) => compare(scenario, await debianPython(), 'scenarios.py'),
 );
 
-test.for(CURRENT_PYTHON)('current redis-py, %s: reported as %s; on a cluster: %s', async (scenario) =>
-  compare(scenario, await currentRedisPy(), 'scenarios.py'),
+test.for(CURRENT_PYTHON)(
+  'current redis-py, %s: reported as %s; on a cluster: %s',
+  { tags: ['release'] },
+  async (scenario) => compare(scenario, await currentRedisPy(), 'scenarios.py'),
 );

@@ -12,8 +12,8 @@ const clients = clientFixture();
 const { fixture } = clients;
 
 testRows<[Shape, string, 'password' | 'users']>([
-  ['replication', 'redis:7.0', 'password'],
-  ['sentinel', 'redis:8.0', 'password'],
+  forRelease(['replication', 'redis:7.0', 'password']),
+  forRelease(['sentinel', 'redis:8.0', 'password']),
   ['cluster', 'valkey/valkey:9.1', 'password'],
   forRelease(['replication', 'valkey/valkey:9.1', 'users']),
   ['sentinel', 'valkey/valkey:8.1', 'users'],

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';

@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect, test } from 'vitest';
 import { announcedFor } from '../../../src/domain/connection-code/connection-info';
 import { observedRole } from '../../../src/domain/topology';

@@ -1,19 +1,22 @@
 import { execFileSync } from 'node:child_process';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import { findCommand } from '../../../src/domain/console/command-list';
 import { text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { Fixture, work } from '../../fixtures/fixture';
+import { describeRows, forRelease } from '../../fixtures/variants';
 import { PATIENCE, Typist } from './typist';
 
 const PASSWORD = 'first-s3cret';
 
-describe.each([
-  ['redis:7.0', false],
+const SERVERS: (readonly [image: string, tls: boolean])[] = [
+  forRelease(['redis:7.0', false]),
   ['valkey/valkey:9.1', true],
-])('the console on %s, TLS: %s', (image, tls) => {
+];
+
+describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
   const fixture = new Fixture();
   const app = applicationOn(fixture.monitor, 'test', '0');
   let me: Typist;
@@ -279,7 +282,9 @@ test('redirections are followed after AUTH as that user, and past a blocked node
   }
 });
 
-test('a server that was created elsewhere: the first write asks, and NOAUTH is explained', async () => {
+test('a server that was created elsewhere: the first write asks, and NOAUTH is explained', {
+  tags: ['core'],
+}, async () => {
   const hand = new ByHand();
   const app = applicationOn(hand.monitor, 'test', '0');
   try {

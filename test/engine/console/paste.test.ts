@@ -64,7 +64,10 @@ test('the handout does the replication exercise, and a pasted flush asks first a
   expect((await me.type(0, `${migrate} auth2 nobody theirs`)).says).toContain('needs its own password');
 });
 
-test('the handout does the Sentinel exercise, whichever replica is promoted', async () => {
+test('the handout does the Sentinel exercise, whichever replica is promoted', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
   await begin('sentinel');
   await me.paste(HANDOUT.replicas);
   await me.followAdvice(3, `sentinel monitor other ${me.address(0)} 2`, 'under the name mymaster');
@@ -89,9 +92,12 @@ test('the handout does the Sentinel exercise, whichever replica is promoted', as
     { on: 0, reply: ['1) "test2"'] },
   ]);
   await reach(undefined);
-}, 180_000);
+});
 
-test('the handout builds the cluster in one paste, without a pause for gossip', async () => {
+test('the handout builds the cluster in one paste, without a pause for gossip', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await begin('cluster');
   const keys =
     'redis-cli -c -p 7000\n127.0.0.1:7000> set a 1\n127.0.0.1:7004> set b 1\n127.0.0.1:7000> set c 1';
@@ -102,4 +108,4 @@ test('the handout builds the cluster in one paste, without a pause for gossip', 
     expect((await me.type(1, line)).says).toBe(
       `This covers only ${me.node(1).name}; 2 other masters have 2 more keys.`,
     );
-}, 120_000);
+});

@@ -10,6 +10,7 @@ import { createTopology } from '../../../src/operations/create/create-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 const unhandled: unknown[] = [];
@@ -33,14 +34,14 @@ const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
 };
 
 describe('cancelled at any step, nothing is left', () => {
-  test.each<[Shape, string]>([
-    ['replication', 'Creating the network'],
+  testRows<[Shape, string]>([
+    forRelease(['replication', 'Creating the network']),
     ['replication', '(2 of 3)'],
-    ['sentinel', '(5 of 6)'],
-    ['sentinel', 'Connecting'],
-    ['cluster', '(1 of 6)'],
+    forRelease(['sentinel', '(5 of 6)']),
+    forRelease(['sentinel', 'Connecting']),
+    forRelease(['cluster', '(1 of 6)']),
     ['cluster', 'Connecting'],
-    ['cluster', 'Checking'],
+    forRelease(['cluster', 'Checking']),
   ])('%s at “%s”', async (shape, at) => {
     const spec = await fixture.spec(shape, 'redis:8.0');
     const w = work((step, cancel) => step.includes(at) && cancel());
@@ -49,7 +50,7 @@ describe('cancelled at any step, nothing is left', () => {
     expect(fixture.monitor.store.topologies.map((t) => t.name)).not.toContain(spec.name);
   });
 
-  test('at random moments in time', { tags: ['prefer-docker'] }, async () => {
+  test('at random moments in time', { tags: ['prefer-docker', 'release'] }, async () => {
     for (const ms of [30, 180, 420, 700, 1100, 1500]) {
       const spec = await fixture.spec('cluster', 'redis:8.0');
       const controller = new AbortController();

@@ -32,19 +32,19 @@ describe('a cluster without TLS', () => {
       await deleteBackup(await fixture.engine(), id);
   });
 
-  test('starts on Redis 8.12', { tags: ['core'] }, async () => {
+  test('starts on Redis 8.12', async () => {
     await fixture.begin('cluster', NEW, SMALL);
     expect(await fixture.setting(SETTING)).toEqual(['no', 'no']);
   });
 
-  test('grows on Redis 8.12, and takes a new setting', async () => {
+  test('grows on Redis 8.12, and takes a new setting', { tags: ['release'] }, async () => {
     await fixture.begin('cluster', NEW, { masters: 1, replicasPerMaster: 0 });
     await fixture.apply(only({ replicasPerMaster: 1, maxmemoryMb: 64 }));
     expect(await fixture.setting(SETTING)).toEqual(['no', 'no']);
     expect(await fixture.setting('maxmemory')).toEqual([`${64 * 2 ** 20}`, `${64 * 2 ** 20}`]);
   });
 
-  test('goes from 8.8 to 8.12 with its data', async () => {
+  test('goes from 8.8 to 8.12 with its data', { tags: ['release'] }, async () => {
     await ensureImages([OLD], () => {});
     await fixture.begin('cluster', OLD, SMALL);
     const expectData = await fixture.fill(1);
@@ -53,7 +53,9 @@ describe('a cluster without TLS', () => {
     await expectData();
   });
 
-  test('is tried on 8.8 without the line, also if the user has written it', async () => {
+  test('is tried on 8.8 without the line, also if the user has written it', {
+    tags: ['release'],
+  }, async () => {
     await ensureImages([OLD], () => {});
     await fixture.begin('cluster', NEW, { ...SMALL, extraConfig: [`${SETTING} no`] });
     const change = fixture.apply(only({ image: OLD }));
@@ -70,7 +72,9 @@ describe('a cluster without TLS', () => {
     }
   });
 
-  test('is rebuilt after a prune, when its tag has moved to 8.12', { tags: ['docker'] }, async () => {
+  test('is rebuilt after a prune, when its tag has moved to 8.12', {
+    tags: ['docker', 'release'],
+  }, async () => {
     await ensureImages([OLD], () => {});
     const tag = `${uniqueName('t-moving')}:8`;
     await docker('tag', OLD, tag);
@@ -115,7 +119,7 @@ test.each(['host', 'containers'])(
 );
 
 test('nodes of somebody else that exit get a finding whose advice makes them start', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   const hand = new ByHand();
   const app = applicationOn(hand.monitor, 'a test', '0.0.0');
@@ -137,7 +141,7 @@ test('nodes of somebody else that exit get a finding whose advice makes them sta
 });
 
 test('a version that is newer than any tested one and does not start gets a command that works', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   await ensureImages([OLD], () => {});
   const exits = 'ENTRYPOINT ["sh", "-c", "echo some new rule >&2; exit 1"]';

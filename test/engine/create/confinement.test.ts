@@ -90,7 +90,9 @@ async function imageWithRootsFolder(image: string): Promise<void> {
   await run('sh', ['-ec', steps.join('\n')], { timeoutMs: 60_000 });
 }
 
-test('an image whose folder is root’s begins as root with what it takes to give that up, and its server has none of it', async () => {
+test('an image whose folder is root’s begins as root with what it takes to give that up, and its server has none of it', {
+  tags: ['release'],
+}, async () => {
   const image = 't-confinement:root-folder';
   const timeoutMs = 60_000;
   await imageWithRootsFolder(image);
@@ -114,7 +116,9 @@ test('an image whose folder is root’s begins as root with what it takes to giv
   }
 });
 
-test('ports are published elsewhere when the user wants it, without limits, and we still find the way', async () => {
+test('ports are published elsewhere when the user wants it, without limits, and we still find the way', {
+  tags: ['release'],
+}, async () => {
   settings = { memoryMb: 0, pidsLimit: 0, publishOn: '0.0.0.0' };
   const { id, nodes } = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   for (const { container, port, answer } of nodes) {

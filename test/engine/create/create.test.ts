@@ -80,7 +80,9 @@ onEveryServer('redis:8.0', (image) => {
   });
 });
 
-test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {}, async () => {
+test('sizes other than the default: a cluster of 4 masters without replicas, one of 3 with 2 each', {
+  tags: ['release'],
+}, async () => {
   const bare = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { masters: 4, replicasPerMaster: 0 }),
   );
@@ -98,7 +100,9 @@ test('sizes other than the default: a cluster of 4 masters without replicas, one
   await removeTopology(fixture.monitor, wide.id, work());
 });
 
-test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {}, async () => {
+test('a larger cluster, whose masters start as masters, and whose replicas the user forbids to take over', {
+  tags: ['release'],
+}, async () => {
   const spec = { masters: 9, extraConfig: ['cluster-replica-no-failover yes'] };
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', spec));
   expect(topologyHealth(t).level).toBe('ok');
@@ -111,7 +115,7 @@ test('a larger cluster, whose masters start as masters, and whose replicas the u
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a cluster is formed although its configuration disables WAIT', async () => {
+test('a cluster is formed although its configuration disables WAIT', { tags: ['release'] }, async () => {
   const t = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { extraConfig: ['rename-command WAIT ""'] }),
   );

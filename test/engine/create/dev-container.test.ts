@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';

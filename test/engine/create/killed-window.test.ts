@@ -10,6 +10,7 @@ import { finishTopology } from '../../../src/operations/create/bring-up';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { createAndDie } from './create-and-die';
 
 const fixture = new Fixture();
@@ -27,7 +28,7 @@ async function another(afterMs = 0): Promise<EngineMonitor> {
   return monitor;
 }
 
-test.each<[Shape]>([['replication'], ['sentinel'], ['cluster']])(
+testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
   '%s: a window that dies while wiring leaves what another can finish',
   async (shape) => {
     const spec = await fixture.spec(shape, 'redis:8.0');
@@ -47,7 +48,9 @@ test.each<[Shape]>([['replication'], ['sentinel'], ['cluster']])(
   },
 );
 
-test('one that died before its first container is shown too, and can be removed', async () => {
+test('one that died before its first container is shown too, and can be removed', {
+  tags: ['release'],
+}, async () => {
   const spec = await fixture.spec('cluster', 'redis:8.0');
   await createAndDie(spec, '(1 of 6)');
   const engine = await fixture.engine();

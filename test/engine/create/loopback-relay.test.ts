@@ -63,7 +63,9 @@ test('every node reaches every other one at 127.0.0.1 from the start', async () 
   }
 });
 
-test('large values pass unchanged in both directions, for several clients at once', async () => {
+test('large values pass unchanged in both directions, for several clients at once', {
+  tags: ['release'],
+}, async () => {
   const script = `for i in 1 2 3 4; do (
     head -c 8000000 /dev/urandom > /tmp/$i; "$@" -x SET {a}$i < /tmp/$i > /dev/null
     [ "$("$@" GET {a}$i | head -c 8000000 | cksum)" = "$(cksum < /tmp/$i)" ] && echo same; rm /tmp/$i
@@ -71,7 +73,9 @@ test('large values pass unchanged in both directions, for several clients at onc
   expect(await shell(nodeAt(0), script, ...cliCommand(nodeAt(2), false))).toBe('same\nsame\nsame\nsame');
 });
 
-test('a node that is disconnected is out of reach until it is connected again', async () => {
+test('a node that is disconnected is out of reach until it is connected again', {
+  tags: ['release'],
+}, async () => {
   const { id: container, networkName = '', ip = '' } = containerOf(nodeAt(1));
   await run('docker', ['network', 'disconnect', networkName, container], { timeoutMs: 30_000 });
   expect(await dial(nodeAt(0), nodeAt(1))).toBe('');
@@ -80,7 +84,10 @@ test('a node that is disconnected is out of reach until it is connected again', 
   await expect.poll(() => dial(nodeAt(0), nodeAt(1)), { timeout: 30_000 }).toBe(String(nodeAt(1).port));
 });
 
-test('it is there again after a restart by someone else, and finds a node that is added', async () => {
+test('it is there again after a restart by someone else, and finds a node that is added', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
   await run('docker', ['restart', containerOf(nodeAt(0)).id], { timeoutMs: 60_000 });
   await succeed('up', fixture.get(id).name);
   await succeed('add', id, 'replica', '--of', nodeAt(1).name);
@@ -88,9 +95,11 @@ test('it is there again after a restart by someone else, and finds a node that i
   const added = fixture.get(id).nodes.find(({ intended }) => intended === 'replica') ?? nodeAt(3);
   await expect.poll(() => dial(nodeAt(0), added), { timeout: 30_000 }).toBe(String(added.port));
   expect(await dial(added, nodeAt(0))).toBe(String(nodeAt(0).port));
-}, 180_000);
+});
 
-test('without it, as in clusters of earlier releases, search is cut off, and “cli” starts one', async () => {
+test('without it, as in clusters of earlier releases, search is cut off, and “cli” starts one', {
+  tags: ['release'],
+}, async () => {
   const node = nodeAt(0);
   await shell(node, "kill $(grep -l '^loopback-relay' /proc/[0-9]*/cmdline | cut -d/ -f3)");
   await expect.poll(() => relays(node)).toBe('0');

@@ -16,7 +16,7 @@ const fixture = new AppFixture();
 const PASSWORD = ' it\'s "sésame"\t密码 \\x41 $HOME #%s@:/ ';
 
 testRows<['password' | 'users', string]>([
-  ['password', 'redis:7.0'],
+  forRelease(['password', 'redis:7.0']),
   forRelease(['password', 'valkey/valkey:9.1']),
   ['users', 'redis:8.0'],
 ])(

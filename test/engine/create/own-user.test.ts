@@ -14,10 +14,10 @@ afterAll(() => fixture.dispose());
 
 testRows([
   ['1001', '999 0'],
-  ['1001:1002', '999 1002'],
+  forRelease(['1001:1002', '999 1002']),
   forRelease(['nobody', '999 65534']),
   forRelease(['redis', '999 999']),
-  ['root', '999 999'],
+  forRelease(['root', '999 999']),
 ])('the server of an image with USER %s runs as “%s”, and keeps its data', async (user, runsAs) => {
   const image = await derivedImage([`USER ${user}`]);
   try {

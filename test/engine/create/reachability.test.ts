@@ -41,12 +41,14 @@ test('where only published ports can be reached, no address needs mapping', asyn
 });
 
 test('on Docker too, no address needs mapping where only published ports can be reached', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   expect(await temporarySentinel('ports')).toEqual({ mapped: 0, needsAddressMap: false });
 });
 
-test('a choice of clients in containers is kept, and the address map is then needed', async () => {
+test('a choice of clients in containers is kept, and the address map is then needed', {
+  tags: ['release'],
+}, async () => {
   expect(await temporarySentinel('ports', { clients: 'containers' })).toEqual({
     mapped: 3,
     needsAddressMap: true,

@@ -58,7 +58,9 @@ test('stopping all nodes frees the ports', async () => {
   await expectIntact();
 });
 
-test('nodes whose network was restarted are reported, and none starts apart from the others', async () => {
+test('nodes whose network was restarted are reported, and none starts apart from the others', {
+  tags: ['release'],
+}, async () => {
   const engine = await fixture.engine();
   const master = fixture.master(id);
   await stopContainer(engine, `${name}-network`);
@@ -76,7 +78,10 @@ test('nodes whose network was restarted are reported, and none starts apart from
   await expectIntact();
 });
 
-test('a backup is restored into it, and into a new topology of the same kind', async () => {
+test('a backup is restored into it, and into a new topology of the same kind', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
   await createBackup(fixture.app, fixture.get(id), name, work());
   const backup = (await listBackups(await fixture.engine())).saved.find((one) => one.name === name);
   if (!backup) throw new Error('no backup');
@@ -90,9 +95,12 @@ test('a backup is restored into it, and into a new topology of the same kind', a
   await expectIntact(copy.id);
   await removeTopology(fixture.app, fixture.get(copy.id), work());
   expect(await fixture.leftovers(copy.id)).toEqual([]);
-}, 180_000);
+});
 
-test('nodes are added on spare ports until none is left, and removed again', async () => {
+test('nodes are added on spare ports until none is left, and removed again', {
+  tags: ['release'],
+  timeout: 240_000,
+}, async () => {
   await fixture.add(id, { kind: 'replica', of: fixture.master(id).id });
   await fixture.add(id, { kind: 'sentinels', count: 2, quorum: 3 });
   expect(fixture.get(id).nodes).toHaveLength(8);
@@ -106,4 +114,4 @@ test('nodes are added on spare ports until none is left, and removed again', asy
     await fixture.remove(id, node(fixture.get(id), (n) => n.name === sentinel).id);
   expect(fixture.get(id).nodes).toHaveLength(5);
   await expectIntact();
-}, 240_000);
+});

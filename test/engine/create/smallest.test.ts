@@ -1,27 +1,28 @@
 import { Cluster, Redis } from 'ioredis';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new AppFixture();
 
-test.each<[string, Shape, string, Partial<Spec>]>([
+testRows<[string, Shape, string, Partial<Spec>]>([
   ['a single server', 'replication', 'redis:8.0', { replicas: 0 }],
   ['a cluster of one node', 'cluster', 'redis:7.0', { masters: 1, replicasPerMaster: 0 }],
-  [
+  forRelease([
     'a cluster of one node for clients on the host',
     'cluster',
     'valkey/valkey:9.1',
     { masters: 1, replicasPerMaster: 0, clients: 'host' },
-  ],
-  [
+  ]),
+  forRelease([
     'a cluster of one master and its replica',
     'cluster',
     'redis:8.0',
     { masters: 1, replicasPerMaster: 1, clients: 'host' },
-  ],
+  ]),
 ])(
   '%s is healthy, serves a client, restarts, grows and fails over',
   async (_, shape, image, size) => {

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
 import { ByHand } from '../../fixtures/by-hand';

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 // @module-tag linux
 import Dockerode from 'dockerode';
@@ -72,29 +73,25 @@ function listLikePodman(): void {
 
 for (const shape of ['sentinel', 'cluster'] as const)
   for (const packaging of CONTAINER_PACKAGINGS)
-    test(
-      `${shape}, ${packaging}: one topology, each server once and no alarm, also after a failover`,
-      shape === 'sentinel' && packaging === 'shared namespace' ? {} : { tags: ['release'] },
-      async () => {
-        const hand = new ByHand();
-        onTestFinished(() => hand.dispose());
-        const servers = await start(hand, shape, packaging);
-        const look = async (): Promise<void> => {
-          const monitor = hand.newLab();
-          const diagnostics = new Diagnostics(monitor);
-          onTestFinished(() => diagnostics.dispose());
-          await hand.discover(monitor);
-          const [topology, ...others] = hand.topologies(monitor);
-          expect(others).toEqual([]);
-          const diagnosis = await diagnoseTopology({ diagnostics }, topology?.id ?? '');
-          await servers.expectEachOnceWithoutAlarm(diagnosis);
-          expect(diagnosis.topology.nodes.map(({ name }) => name).join()).not.toContain('holder');
-        };
-        await look();
-        await servers.failOver();
-        await look();
-        if (packaging !== 'shared namespace') return;
-        listLikePodman();
-        await look();
-      },
-    );
+    test(`${shape}, ${packaging}: one topology, each server once and no alarm, also after a failover`, async () => {
+      const hand = new ByHand();
+      onTestFinished(() => hand.dispose());
+      const servers = await start(hand, shape, packaging);
+      const look = async (): Promise<void> => {
+        const monitor = hand.newLab();
+        const diagnostics = new Diagnostics(monitor);
+        onTestFinished(() => diagnostics.dispose());
+        await hand.discover(monitor);
+        const [topology, ...others] = hand.topologies(monitor);
+        expect(others).toEqual([]);
+        const diagnosis = await diagnoseTopology({ diagnostics }, topology?.id ?? '');
+        await servers.expectEachOnceWithoutAlarm(diagnosis);
+        expect(diagnosis.topology.nodes.map(({ name }) => name).join()).not.toContain('holder');
+      };
+      await look();
+      await servers.failOver();
+      await look();
+      if (packaging !== 'shared namespace') return;
+      listLikePodman();
+      await look();
+    });

@@ -81,7 +81,10 @@ test('everything goes over one login', async () => {
   engine.dispose();
 });
 
-test('a cluster of twelve nodes is created, watched and failed over through one login', async () => {
+test('a cluster of twelve nodes is created, watched and failed over through one login', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const before = sshd.logins;
   const fixture = new Fixture(silentLog, { endpoint: async () => endpointOver(sshd.port) });
   const { id: cluster, nodes } = await fixture.create(
@@ -95,9 +98,11 @@ test('a cluster of twelve nodes is created, watched and failed over through one 
   );
   expect(sshd.logins).toBe(before + 1);
   await fixture.dispose();
-}, 120_000);
+});
 
-test('where sshd forwards nothing, connections are programs over there, of which few begin at once', async () => {
+test('where sshd forwards nothing, connections are programs over there, of which few begin at once', {
+  tags: ['release'],
+}, async () => {
   const strict = await Sshd.start('AllowStreamLocalForwarding no\nMaxStartups 6\n');
   process.env.PATH = strict.path;
   const engine = connectEngine(endpointOver(strict.port));
@@ -111,7 +116,9 @@ test('where sshd forwards nothing, connections are programs over there, of which
   for (const tunnel of tunnels) tunnel.destroy();
 });
 
-test('a login that the user shares already is used: there may be no other way in', async () => {
+test('a login that the user shares already is used: there may be no other way in', {
+  tags: ['release'],
+}, async () => {
   const before = sshd.logins;
   const theirs = spawn('ssh', ['-M', '-N', SSH_ALIAS], { stdio: 'ignore' });
   const isShared = () => spawnSync('ssh', ['-O', 'check', SSH_ALIAS]).status === 0;
@@ -134,7 +141,9 @@ test('what ssh says is the reason', async () => {
   nowhere.dispose();
 });
 
-test('when the connection breaks everything on it ends, and the engine is used again by itself', async () => {
+test('when the connection breaks everything on it ends, and the engine is used again by itself', {
+  tags: ['release'],
+}, async () => {
   const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: silentLog });
   const engine = await monitor.connect();
   const told: string[] = [];
@@ -154,7 +163,7 @@ test('when the connection breaks everything on it ends, and the engine is used a
   monitor.dispose();
 });
 
-test('a silent connection is noticed, and another one made', async () => {
+test('a silent connection is noticed, and another one made', { tags: ['release'] }, async () => {
   const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: silentLog });
   await monitor.connect();
   wire.silence();

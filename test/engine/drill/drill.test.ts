@@ -23,6 +23,7 @@ import { ClientConnections, removeKeys } from '../../../src/operations/drill/dri
 import { drill } from '../../../src/operations/drill/run-drill';
 import { Fixture, quickFailover, work } from '../../fixtures/fixture';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { describeRows, forRelease } from '../../fixtures/variants';
 
 const { fixture, create } = topologiesPerTest();
 
@@ -49,12 +50,12 @@ async function expectWell(t: TopologySnapshot): Promise<void> {
 const onDockerOnly = (fault: Fault): string[] =>
   disconnects(fault) || fault === 'cannotSave' ? ['docker'] : [];
 
-describe.each<[Spec['shape'], string, Fault]>([
+describeRows<[Spec['shape'], string, Fault]>([
   ['sentinel', 'redis:8.0', 'kill'],
   ['sentinel', 'valkey/valkey:8.1', 'cutOff'],
-  ['cluster', 'valkey/valkey:9.1', 'kill'],
-  ['cluster', 'redis:7.0', 'freeze'],
-  ['sentinel', 'redis:8.0', 'busy'],
+  forRelease(['cluster', 'valkey/valkey:9.1', 'kill']),
+  forRelease(['cluster', 'redis:7.0', 'freeze']),
+  forRelease(['sentinel', 'redis:8.0', 'busy']),
 ])('%s on %s', (shape, image, fault) => {
   const options = { timeout: 180_000, tags: onDockerOnly(fault) };
   test(`a master that suffers "${fault}" is replaced, and clients wait until then`, options, async () => {
@@ -76,7 +77,10 @@ describe('a replication group', () => {
     t = await create('replication', 'redis:8.0');
   });
 
-  test('a master that is killed is missed until it is back', { timeout: 120_000 }, async () => {
+  test('a master that is killed is missed until it is back', {
+    tags: ['release'],
+    timeout: 120_000,
+  }, async () => {
     const result = await run(t, masterOf(t), 'kill');
     expect(result.masterAfter).toBe(masterOf(t).name);
     expect(longestWait(result.felt)).toBeGreaterThan(4500);
@@ -101,8 +105,8 @@ describe('a replication group', () => {
   }, 120_000);
 
   test('a master with a bad connection is missed again and again, and keeps its address', {
+    tags: [...onDockerOnly('flaky'), 'release'],
     timeout: 120_000,
-    tags: onDockerOnly('flaky'),
   }, async () => {
     const master = masterOf(fixture.get(t.id));
     const result = await run(t, master, 'flaky');
@@ -112,7 +116,10 @@ describe('a replication group', () => {
     expect(masterOf(fixture.get(t.id)).container?.ip).toBe(master.container?.ip);
   });
 
-  test('who will not wait until all is well gets what was measured', async () => {
+  test('who will not wait until all is well gets what was measured', {
+    tags: ['release'],
+    timeout: 120_000,
+  }, async () => {
     const cancelled = work((step, cancel) => {
       if (step.startsWith('Starting')) cancel();
     });
@@ -120,7 +127,7 @@ describe('a replication group', () => {
     expect(cancelled.signal.aborted).toBe(true);
     expect(longestWait(result.felt)).toBeGreaterThan(4500);
     await fixture.see(t.id, 'it is well', 20_000, (s) => topologyHealth(s).level === 'ok');
-  }, 120_000);
+  });
 
   test('who cancels gets the node back, and no key is left', async () => {
     const cancelled = work((step, cancel) => {
@@ -155,7 +162,10 @@ test('a master that is full refuses writes, evicts nothing, and has its old limi
   await expectWell(t);
 });
 
-test('a master that is slow keeps clients waiting, and is not replaced', async () => {
+test('a master that is slow keeps clients waiting, and is not replaced', {
+  tags: ['release'],
+  timeout: 60_000,
+}, async () => {
   const t = await create('replication', 'redis:8.0');
   const master = masterOf(t);
   const result = await run(t, master, 'slow');
@@ -163,11 +173,11 @@ test('a master that is slow keeps clients waiting, and is not replaced', async (
   expect(result.felt[0]?.lost).toBe(0);
   expect(result.masterAfter).toBe(master.name);
   await expectWell(t);
-}, 60_000);
+});
 
 test('a master that cannot save refuses writes, is replaced, and can save afterwards', {
+  tags: [...onDockerOnly('cannotSave'), 'release'],
   timeout: 180_000,
-  tags: onDockerOnly('cannotSave'),
 }, async () => {
   const t = await create('sentinel', 'redis:8.0', quick as Partial<Spec>);
   const master = masterOf(t);
@@ -186,7 +196,7 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
 });
 
 test('a node that shares its network is paused instead of disconnected, and the report says so', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
   timeout: 180_000,
 }, async () => {
   const t = await create('sentinel', 'redis:8.0', { ...quickFailover(4000), clients: 'host', replicas: 1 });
@@ -232,7 +242,10 @@ async function killDuringDrill(t: TopologySnapshot, master: NodeSnapshot, fault:
   expect(await once(child, 'exit')).toEqual([null, 'SIGKILL']);
 }
 
-test('an interrupted drill that cannot be undone is reported, and undone by a later attempt', async () => {
+test('an interrupted drill that cannot be undone is reported, and undone by a later attempt', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const master = masterOf(t);
   await killDuringDrill(t, master, 'full');
@@ -251,39 +264,43 @@ test('an interrupted drill that cannot be undone is reported, and undone by a la
   expect(await undoWith('+config|set')).toContain('Its fault was undone, and its keys were deleted');
   expect(await notes()).toEqual([]);
   await expectWell(t);
-}, 120_000);
+});
 
-describe.each<Fault>(['freeze', 'kill', 'cutOff', 'full', 'busy', 'slow', 'cannotSave', 'flaky'])(
-  'a drill whose window dies (%s)',
-  (fault) => {
-    const options = { timeout: 120_000, tags: onDockerOnly(fault) };
-    test('is undone by the next that looks, and by one alone', options, async () => {
-      const t = await create('replication', 'redis:8.0');
-      const master = masterOf(t);
-      await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '100000000');
-      await killDuringDrill(t, master, fault);
-      const interrupted = async () => {
-        await fixture.monitor.relist();
-        return fixture.monitor.store.interruptedDrills.filter((drill) => drill.node === master.id);
-      };
-      await expect.poll(interrupted, { timeout: 10_000 }).toMatchObject([{ fault }]);
-      const [found] = await interrupted();
-      if (!found) throw new Error('no drill');
-      const windows = [0, 1].map(() => applicationOn(new Fixture().monitor, 'a window', '1.1.0'));
-      await Promise.all(windows.map(({ monitor }) => monitor.refresh()));
-      const outcomes = await Promise.allSettled(
-        windows.map((app) => undoInterruptedDrill(app, found, work())),
-      );
-      expect(outcomes.filter((one) => one.status === 'fulfilled' && one.value)).toHaveLength(1);
-      for (const one of outcomes)
-        if (one.status === 'rejected') expect(one.reason).toBeInstanceOf(TopologyBusy);
-      await Promise.all(windows.map((app) => app.close()));
-      await fixture.see(t.id, 'it is well', 30_000, (s) => topologyHealth(s).level === 'ok');
-      await expectWell(t);
-      expect(await fixture.run(master, 'CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '100000000']);
-      expect(await interrupted()).toEqual([]);
-      const filters = { label: [LABEL.drill, `${LABEL.topology}=${t.id}`] };
-      expect(await (await fixture.engine()).docker.listContainers({ all: true, filters })).toEqual([]);
-    });
-  },
-);
+describeRows<[Fault]>([
+  ['freeze'],
+  forRelease(['kill']),
+  forRelease(['cutOff']),
+  forRelease(['full']),
+  forRelease(['busy']),
+  forRelease(['slow']),
+  forRelease(['cannotSave']),
+  forRelease(['flaky']),
+])('a drill whose window dies (%s)', (fault) => {
+  const options = { timeout: 120_000, tags: onDockerOnly(fault) };
+  test('is undone by the next that looks, and by one alone', options, async () => {
+    const t = await create('replication', 'redis:8.0');
+    const master = masterOf(t);
+    await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '100000000');
+    await killDuringDrill(t, master, fault);
+    const interrupted = async () => {
+      await fixture.monitor.relist();
+      return fixture.monitor.store.interruptedDrills.filter((drill) => drill.node === master.id);
+    };
+    await expect.poll(interrupted, { timeout: 10_000 }).toMatchObject([{ fault }]);
+    const [found] = await interrupted();
+    if (!found) throw new Error('no drill');
+    const windows = [0, 1].map(() => applicationOn(new Fixture().monitor, 'a window', '1.1.0'));
+    await Promise.all(windows.map(({ monitor }) => monitor.refresh()));
+    const outcomes = await Promise.allSettled(windows.map((app) => undoInterruptedDrill(app, found, work())));
+    expect(outcomes.filter((one) => one.status === 'fulfilled' && one.value)).toHaveLength(1);
+    for (const one of outcomes)
+      if (one.status === 'rejected') expect(one.reason).toBeInstanceOf(TopologyBusy);
+    await Promise.all(windows.map((app) => app.close()));
+    await fixture.see(t.id, 'it is well', 30_000, (s) => topologyHealth(s).level === 'ok');
+    await expectWell(t);
+    expect(await fixture.run(master, 'CONFIG', 'GET', 'maxmemory')).toEqual(['maxmemory', '100000000']);
+    expect(await interrupted()).toEqual([]);
+    const filters = { label: [LABEL.drill, `${LABEL.topology}=${t.id}`] };
+    expect(await (await fixture.engine()).docker.listContainers({ all: true, filters })).toEqual([]);
+  });
+});

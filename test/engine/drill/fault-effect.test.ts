@@ -34,7 +34,10 @@ async function runThrough(relay: EngineRelay, fault: Fault, topology = t): Promi
   return run(fault, topology, monitor);
 }
 
-test('a drill waits for the failover when the engine takes 2.5 s to pause the master', async () => {
+test('a drill waits for the failover when the engine takes 2.5 s to pause the master', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const small = { ...quickFailover(2000), replicas: 1, sentinels: 1, quorum: 1 };
   const watched = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', small));
   const relay = new EngineRelay();
@@ -49,7 +52,7 @@ test('a drill waits for the failover when the engine takes 2.5 s to pause the ma
     replicas: '1',
     'down-after-milliseconds': '2000',
   });
-}, 120_000);
+});
 
 test('a drill fails and leaves no keys when the engine accepts its fault but does nothing', async () => {
   const relay = new EngineRelay();
@@ -61,9 +64,10 @@ test('a drill fails and leaves no keys when the engine accepts its fault but doe
 });
 
 // The witness of `slow` runs a script itself, so that fault cannot be left out.
-test.concurrent.for(FAULTS.filter((fault) => fault !== 'slow'))(
+test.for(FAULTS.filter((fault) => fault !== 'slow'))(
   '"%s" is not confirmed on a healthy server',
-  async (fault, { expect }) => {
+  { tags: ['release'] },
+  async (fault) => {
     const plan = await planPossibleDrill(fixture.monitor, t, headOf(t), 'freeze');
     const witness = new FaultWitness(fixture.monitor, t, { ...plan, fault });
     await witness.open();
@@ -71,13 +75,17 @@ test.concurrent.for(FAULTS.filter((fault) => fault !== 'slow'))(
   },
 );
 
-test.each(['slow', 'busy'] as const)('"%s" fails on a server that refuses scripts', async (fault) => {
-  await fixture.run(headOf(t), 'ACL', 'SETUSER', 'default', '-eval');
-  onTestFinished(async () => void (await fixture.run(headOf(t), 'ACL', 'SETUSER', 'default', '+@all')));
-  await expect(run(fault)).rejects.toThrow(/NOPERM|had no effect/);
-});
+test.each(['slow', 'busy'] as const)(
+  '"%s" fails on a server that refuses scripts',
+  { tags: ['release'] },
+  async (fault) => {
+    await fixture.run(headOf(t), 'ACL', 'SETUSER', 'default', '-eval');
+    onTestFinished(async () => void (await fixture.run(headOf(t), 'ACL', 'SETUSER', 'default', '+@all')));
+    await expect(run(fault)).rejects.toThrow(/NOPERM|had no effect/);
+  },
+);
 
-test('"slow" takes effect on Redis 7.0', async () => {
+test('"slow" takes effect on Redis 7.0', { tags: ['release'] }, async () => {
   expect(longestWait((await run('slow')).felt)).toBeGreaterThan(400);
 });
 
@@ -94,6 +102,7 @@ test('a drill fails when somebody else ends its fault', async () => {
 
 test.each(['kill', 'restart'] as const)(
   'after "%s", a node has the settings and users that it was given at run time',
+  { tags: ['release'] },
   async (fault) => {
     const master = headOf(t);
     await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '100000000');

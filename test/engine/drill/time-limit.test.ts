@@ -1,3 +1,4 @@
+// @module-tag release
 // A program that only knows the first master's address stays with it, so a drill would wait for it as long as it may.
 import { expect, test } from 'vitest';
 import { cli, succeed } from '../../fixtures/command-line';

@@ -67,8 +67,8 @@ async function verdict(): Promise<string[]> {
 }
 
 testRows<[Shape, string]>([
-  ['replication', 'redis:8.6'],
-  ['sentinel', 'redis:8.6'],
+  forRelease(['replication', 'redis:8.6']),
+  forRelease(['sentinel', 'redis:8.6']),
   forRelease(['cluster', 'redis:7.0']),
   ['cluster', 'redis:8.12'],
   forRelease(['cluster', 'valkey/valkey:9.1']),
@@ -92,7 +92,9 @@ testRows<[Shape, string]>([
   },
 );
 
-test('the docker run lines of a report start cluster nodes on Redis 8.12', { tags: ['docker'] }, async () => {
+test('the docker run lines of a report start cluster nodes on Redis 8.12', {
+  tags: ['docker', 'release'],
+}, async () => {
   await ensureImages(['redis:8.12'], () => {});
   await begin('cluster', 'redis:8.12');
   const { name } = fixture.get(id);
@@ -109,7 +111,9 @@ test('the docker run lines of a report start cluster nodes on Redis 8.12', { tag
   await expect.poll(info).toContain('cluster_known_nodes:1');
 });
 
-test('status names the step without calling it healthy, until the exercise is ended', async () => {
+test('status names the step without calling it healthy, until the exercise is ended', {
+  tags: ['release'],
+}, async () => {
   await begin('replication');
   const during = await cli('status', fixture.get(id).name);
   expect(during.code).toBe(1);
@@ -132,7 +136,9 @@ test('Do It for Me keeps the learner’s master, and asks before it discards key
   expect(masterOf(at(0), fixture.get(id))?.index).toBe(2);
 });
 
-test('an exercise can be finished after a restart has undone its first steps', async () => {
+test('an exercise can be finished after a restart has undone its first steps', {
+  tags: ['release'],
+}, async () => {
   await begin('replication');
   await doStep();
   await doStep();
@@ -157,7 +163,9 @@ test('a loopback address is explained, and its repair ticks the step', async () 
   expect(currentStep(fixture.get(id))).toBe('secondReplica');
 });
 
-test('Do It for Me corrects a mistyped name, a wrong master and an impossible quorum', async () => {
+test('Do It for Me corrects a mistyped name, a wrong master and an impossible quorum', {
+  tags: ['release'],
+}, async () => {
   await begin('sentinel');
   await doStep();
   await type(3, `SENTINEL MONITOR mymastr ${address(0)} 2`);
@@ -172,7 +180,9 @@ test('Do It for Me corrects a mistyped name, a wrong master and an impossible qu
   expect(await verdict()).toEqual(['pending']);
 });
 
-test('slots may come before replicas, and a gap is a mistake only once every master has slots', async () => {
+test('slots may come before replicas, and a gap is a mistake only once every master has slots', {
+  tags: ['release'],
+}, async () => {
   await begin('cluster');
   await doStep();
   await type(5, 'CLUSTER ADDSLOTSRANGE 0 5000');
@@ -185,7 +195,9 @@ test('slots may come before replicas, and a gap is a mistake only once every mas
   expect(ownSlots(at(5))).toEqual([[0, 5460]]);
 });
 
-test('after REPLICAOF NO ONE on the only replica, the finding has the command, and a repair unless keys would be lost', async () => {
+test('after REPLICAOF NO ONE on the only replica, the finding has the command, and a repair unless keys would be lost', {
+  tags: ['release'],
+}, async () => {
   ({ id } = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 })));
   await type(0, 'SET shared 1');
   await type(0, 'WAIT 1 1000');

@@ -103,7 +103,10 @@ testRows([['redis:8.0'], forRelease(['valkey/valkey:9.1'])])(
   },
 );
 
-test('the Sentinel exercise names only culprits, and its report outlasts the window and the exercise', async () => {
+test('the Sentinel exercise names only culprits, and its report outlasts the window and the exercise', {
+  tags: ['release'],
+  timeout: 240_000,
+}, async () => {
   await begin('sentinel');
   const toChange = (step: StepId): string[] =>
     shortcomings(step, fixture.get(me.id)).flatMap(({ what }) => render(what).match(/sentinel-\d/g) ?? []);
@@ -143,9 +146,9 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
     /5\. Bring the old master back \(the “Do It for Me” button was used\).*docker start.*not done/s,
   );
   expect(report.match(/^Check passed( \(replies shortened\))?:/gm)).toHaveLength(5);
-}, 240_000);
+});
 
-test('two windows that type at once lose no command', { tags: ['core'] }, async () => {
+test('two windows that type at once lose no command', async () => {
   await begin('replication');
   const other = applicationOn(new Fixture().monitor, 'another window', '0');
   await pollTopology(other.monitor, me.id);
@@ -158,7 +161,7 @@ test('two windows that type at once lose no command', { tags: ['core'] }, async 
 
 test.for(['sentinel', 'cluster'] as const)(
   'the report’s docker lines create the same servers: %s',
-  { tags: ['docker'] },
+  { tags: ['docker', 'release'] },
   async (shape) => {
     await begin(shape);
     const shell = async (line: string): Promise<string> => (await promisify(exec)(line)).stdout;

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
@@ -40,7 +41,7 @@ afterAll(async () => {
   if (volumes !== '') await hand.docker('volume', 'rm', ...volumes.split('\n'));
 });
 
-test('all three parts are found, and each fault is named', { tags: ['core'] }, async () => {
+test('all three parts are found, and each fault is named', async () => {
   await hand.discover();
   const group = hand.of('master');
   expect(hand.inShort(group)).toEqual([

@@ -149,7 +149,10 @@ test('replication: wrong addresses, a loop, a chain, a key on a replica, and an 
   expect(stopped).toContain(`\`${port}\` | replica of ${me.at(0).name} |`);
 }, 120_000);
 
-test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forced failover, and an old key', async () => {
+test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forced failover, and an old key', {
+  tags: ['release'],
+  timeout: 240_000,
+}, async () => {
   const me = await Learner.begin('sentinel');
   await me.type(0, 'SET old 1');
   await me.type(1, `REPLICAOF ${me.address(0)}`);
@@ -187,9 +190,12 @@ test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forc
   await me.isTold('writeAgain', 'has no new key');
   await me.followHints();
   await me.hasFinished();
-}, 240_000);
+});
 
-test('cluster: two groups, two masters, all slots on one master, and all keys in one slot', async () => {
+test('cluster: two groups, two masters, all slots on one master, and all keys in one slot', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
   const me = await Learner.begin('cluster');
   for (const [from, to] of [
     [0, 1],
@@ -223,9 +229,12 @@ test('cluster: two groups, two masters, all slots on one master, and all keys in
   await me.isTold('spread', 'Write more keys with different names');
   await me.followHints();
   await me.hasFinished();
-}, 180_000);
+});
 
-test('cluster: slots on four masters, and a slot left over', async () => {
+test('cluster: slots on four masters, and a slot left over', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const me = await Learner.begin('cluster');
   await me.followHints();
   for (const i of [0, 1, 2, 3]) await me.type(i, `CLUSTER ADDSLOTSRANGE ${i * 4096} ${i * 4096 + 4094}`);
@@ -235,9 +244,12 @@ test('cluster: slots on four masters, and a slot left over', async () => {
   await me.followHints();
   await me.followHints();
   await me.hasFinished();
-}, 120_000);
+});
 
-test('a cluster of two masters, whose steps 1.3.0 has ticked, keeps its progress and can be put right', async () => {
+test('a cluster of two masters, whose steps 1.3.0 has ticked, keeps its progress and can be put right', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const me = await Learner.begin('cluster');
   await me.followHints();
   for (const replica of [1, 2, 3, 5]) await me.replicate(replica, replica < 3 ? 0 : 4);
@@ -249,4 +261,4 @@ test('a cluster of two masters, whose steps 1.3.0 has ticked, keeps its progress
   await me.isTold('spread', 'An election needs three masters');
   await me.followHints(true);
   await me.hasFinished();
-}, 120_000);
+});

@@ -127,11 +127,11 @@ function write(files: readonly ExportedFile[]): string {
 
 testRows<[Shape, string, Auth, Speech]>([
   ['replication', 'redis:7.0', 'password', 'plain'],
-  ['sentinel', 'redis:8.0', 'users', 'TLS'],
+  forRelease(['sentinel', 'redis:8.0', 'users', 'TLS']),
   forRelease(['sentinel', 'redis:7.0', 'password', 'plain']),
   forRelease(['cluster', 'valkey/valkey:9.1', 'users', 'plain']),
   forRelease(['cluster', 'redis:7.0', 'password', 'TLS']),
-  ['cluster', 'redis:8.12', 'password', 'plain'],
+  forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
 ])(
   'docker-compose up makes the same again: %s, %s, %s, %s',
   async (shape, image, auth, speech) => {
@@ -158,8 +158,8 @@ testRows<[Shape, string, Auth, Speech]>([
 testRows<[Shape, string, Auth, Speech]>([
   ['replication', 'valkey/valkey:8.1', 'password', 'plain'],
   forRelease(['sentinel', 'redis:7.0', 'users', 'plain']),
-  ['sentinel', 'valkey/valkey:8.1', 'password', 'TLS'],
-  ['cluster', 'redis:8.0', 'users', 'TLS'],
+  forRelease(['sentinel', 'valkey/valkey:8.1', 'password', 'TLS']),
+  forRelease(['cluster', 'redis:8.0', 'users', 'TLS']),
   forRelease(['cluster', 'redis:8.12', 'password', 'plain']),
 ])(
   'the script of commands makes the same again: %s, %s, %s, %s',

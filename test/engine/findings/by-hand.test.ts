@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

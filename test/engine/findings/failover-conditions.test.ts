@@ -18,7 +18,9 @@ const diagnose = async (project: UserProject, name: string): Promise<Diagnosis> 
 const doubtsOf = ({ conditions = [] }: Pick<Diagnosis, 'conditions'>): string[] =>
   conditions.flatMap(({ id, outcome }) => (outcome === 'confirmed' ? [] : `${id} ${outcome}`));
 
-test('sentinels of Redis 6.2 that may not ask for votes fail the check, until they may', async () => {
+test('sentinels of Redis 6.2 that may not ask for votes fail the check, until they may', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   const image = 'redis:6.2';
   await project.service('a', SERVER, { image });
@@ -51,7 +53,9 @@ test('sentinels of Redis 6.2 that may not ask for votes fail the check, until th
   expect([corrected.health.level, doubtsOf(corrected)]).toEqual(['ok', []]);
 });
 
-test('a stopped replica is named as what cuts its own replica off, and logins that fail are counted', async () => {
+test('a stopped replica is named as what cuts its own replica off, and logins that fail are counted', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   await project.service('c', `${SERVER} --replicaof ${await project.ip('b')} 6379`);
@@ -74,7 +78,7 @@ test('a sentinel in the network of the master’s container could not replace it
   expect(findings.map(({ rule }) => rule)).toContain('sentinels-with-master');
 });
 
-test('the sentinels of two projects that claim one replica are mixed', async () => {
+test('the sentinels of two projects that claim one replica are mixed', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   const other = { project: project.name('blog') };
   await project.pair();

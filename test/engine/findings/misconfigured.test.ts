@@ -56,7 +56,7 @@ test('a master that listens on its loopback address', async () => {
   await watch.expect(hand.of('master').id, ['loopback-only']);
 });
 
-test('a master that listens on another of its networks', async () => {
+test('a master that listens on another of its networks', { tags: ['release'] }, async () => {
   await service('master', `${SERVER} --bind 127.0.0.1`);
   await hand.docker('network', 'connect', await hand.network('other'), hand.name('master'));
   const format = `{{(index .NetworkSettings.Networks "${hand.name('other')}").IPAddress}}`;
@@ -66,14 +66,16 @@ test('a master that listens on another of its networks', async () => {
   await expectCause('sync-fails', `does not listen on the shared network (bind ${bind})`);
 });
 
-test('cluster nodes that announce a bus port on which nothing listens', async () => {
+test('cluster nodes that announce a bus port on which nothing listens', { tags: ['release'] }, async () => {
   for (const name of ['master', 'second', 'third'])
     await service(name, `${SERVER} --cluster-enabled yes --cluster-announce-bus-port 7001`);
   await expectCause('deaf-bus', ':7001 (cluster-announce-bus-port)');
   await watch.expect(hand.of('master').id, ['deaf-bus']);
 });
 
-test('a sentinel that renames a command, and one with a password of its own', async () => {
+test('a sentinel that renames a command, and one with a password of its own', {
+  tags: ['release'],
+}, async () => {
   await service('master', SERVER);
   const monitor = `monitor main ${await hand.ip('master')} 6379 1`;
   await sentinel('s1', monitor, 'down-after-milliseconds main 2000', 'rename-command main SLAVEOF FOLLOW');
@@ -88,13 +90,13 @@ test('a sentinel that renames a command, and one with a password of its own', as
   );
 });
 
-test('a master that lets nobody in', async () => {
+test('a master that lets nobody in', { tags: ['release'] }, async () => {
   await service('master', `${SERVER} --user default off`);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await expectCause('no-user', 'of master has “user default off”');
 });
 
-test('a replica that would reject writes after a failover', async () => {
+test('a replica that would reject writes after a failover', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379 --min-replicas-to-write 1`);
   await linked('replica');
@@ -104,7 +106,7 @@ test('a replica that would reject writes after a failover', async () => {
   expect(await hand.cli('replica', 'SET', 'key', 'value')).toContain('NOREPLICAS');
 });
 
-test('a master that a client made a replica', async () => {
+test('a master that a client made a replica', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await linked('replica');
@@ -113,7 +115,9 @@ test('a master that a client made a replica', async () => {
   await watch.expect(hand.of('master').id, ['demoted-master']);
 });
 
-test('replicas that cannot start or synchronize, each for its own reason', async () => {
+test('replicas that cannot start or synchronize, each for its own reason', {
+  tags: ['release'],
+}, async () => {
   const follow = '--replicaof master 6379';
   await service('master', SERVER);
   await service('old', `${SERVER} ${follow} --logfile redis.log`, 'redis:7.0');
@@ -142,7 +146,7 @@ test('sentinels that could not fail over', async () => {
   await expectCause('unresolved-name', 's1 cannot resolve the host name “master”');
 });
 
-test('a sentinel that monitors the replica', async () => {
+test('a sentinel that monitors the replica', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await service('replica', `${SERVER} --replicaof master 6379`);
   await linked('replica');
@@ -150,7 +154,7 @@ test('a sentinel that monitors the replica', async () => {
   await expectCause('monitors-replica', 'to the replica replica, but the master is master');
 });
 
-test('a cluster that could neither fail over nor redirect clients', async () => {
+test('a cluster that could neither fail over nor redirect clients', { tags: ['release'] }, async () => {
   await service('master', `${SERVER} --cluster-enabled yes --cluster-preferred-endpoint-type hostname`);
   await service('replica', `${SERVER} --cluster-enabled yes --cluster-replica-no-failover yes`);
   const accepted = (name: string, ...command: string[]): Promise<void> =>

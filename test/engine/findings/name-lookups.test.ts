@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { expect, test } from 'vitest';
 import { diagnoseTopology } from '../../../src/app/diagnose';

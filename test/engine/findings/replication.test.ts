@@ -46,7 +46,7 @@ test('a paused replica', async () => {
   await wellAgain();
 });
 
-test('a server that computes without end', async () => {
+test('a server that computes without end', { tags: ['release'] }, async () => {
   // Without a threshold it does not even say BUSY, and listens to nobody until it is killed.
   await set(two, 'busy-reply-threshold', '0');
   void local(two, 'EVAL', 'while true do end', '0').catch(() => 'it is killed below');
@@ -63,13 +63,13 @@ test('a server that computes without end', async () => {
   await wellAgain();
 });
 
-test('a replica that takes writes', async () => {
+test('a replica that takes writes', { tags: ['release'] }, async () => {
   await set(one, 'replica-read-only', 'no');
   await watch.expect(id, ['writable-replica']);
   await set(one, 'replica-read-only', 'yes');
 });
 
-test('the watch tells of it by itself, and that it is over', async () => {
+test('the watch tells of it by itself, and that it is over', { tags: ['release'] }, async () => {
   const heard: string[] = [];
   const end = watch.diagnostics.onChange((changed) => heard.push(changed));
   fixture.monitor.attention('test', id);
@@ -86,28 +86,28 @@ test('the watch tells of it by itself, and that it is over', async () => {
   expect(new Set(heard)).toEqual(new Set([id]));
 });
 
-test('a replica of a replica', async () => {
+test('a replica of a replica', { tags: ['release'] }, async () => {
   await follow(two, one.container?.ip, one.port);
   const [found] = await watch.expect(id, ['chained-replica']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
 });
 
-test('a replica of itself', async () => {
+test('a replica of itself', { tags: ['release'] }, async () => {
   await follow(two, two.container?.ip, two.port);
   await watch.expect(id, ['link-to-itself']);
 });
 
-test('the right address and a wrong port', async () => {
+test('the right address and a wrong port', { tags: ['release'] }, async () => {
   await follow(two, master.container?.ip, master.port + 1000);
   await watch.expect(id, ['link-wrong-port']);
 });
 
-test('an address where nobody is', async () => {
+test('an address where nobody is', { tags: ['release'] }, async () => {
   await follow(two, '127.0.0.1', 1);
   await watch.expect(id, ['link-to-loopback', 'link-refused']);
 });
 
-test('two replicas of each other', async () => {
+test('two replicas of each other', { tags: ['release'] }, async () => {
   await follow(one, two.container?.ip, two.port);
   await follow(two, one.container?.ip, one.port);
   const found = await watch.expect(id, ['link-ring']);
@@ -117,7 +117,7 @@ test('two replicas of each other', async () => {
   await wellAgain();
 });
 
-test('two masters', { tags: ['core'] }, async () => {
+test('two masters', async () => {
   await fixture.run(two, 'REPLICAOF', 'NO', 'ONE');
   const [found] = await watch.expect(id, ['two-masters']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
@@ -145,7 +145,7 @@ test('a master that wants a password, from replicas that have none, and then a w
   await wellAgain();
 });
 
-test('a master in protected mode', { tags: ['docker'] }, async () => {
+test('a master in protected mode', { tags: ['docker', 'release'] }, async () => {
   await set(master, 'protected-mode', 'yes');
   await cutReplicas();
   await watch.expect(id, ['protected-mode', 'link-protected-mode']);
@@ -153,7 +153,7 @@ test('a master in protected mode', { tags: ['docker'] }, async () => {
   await wellAgain();
 });
 
-test('a replica that is not allowed to synchronize', async () => {
+test('a replica that is not allowed to synchronize', { tags: ['release'] }, async () => {
   await fixture.run(master, 'ACL', 'SETUSER', 'default', '-psync', '-sync');
   await cutReplicas();
   const [found] = await watch.expect(id, ['sync-fails']);
@@ -162,7 +162,7 @@ test('a replica that is not allowed to synchronize', async () => {
   await wellAgain();
 });
 
-test('a link that is down for no known reason', async () => {
+test('a link that is down for no known reason', { tags: ['release'] }, async () => {
   await set(master, 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', '600');
   await local(master, 'DEBUG', 'CHANGE-REPL-ID');
   await cutReplicas();
@@ -171,13 +171,13 @@ test('a link that is down for no known reason', async () => {
   await wellAgain();
 });
 
-test('more replicas wanted than there are', async () => {
+test('more replicas wanted than there are', { tags: ['release'] }, async () => {
   await set(master, 'min-replicas-to-write', '3');
   await watch.expect(id, ['too-few-good-replicas']);
   await set(master, 'min-replicas-to-write', '0');
 });
 
-test('a master that would load an outdated append-only file', async () => {
+test('a master that would load an outdated append-only file', { tags: ['release'] }, async () => {
   await set(master, 'appendonly', 'no');
   const [found] = await watch.expect(id, ['outdated-at-start']);
   const repair = { kind: 'enablePersistence', nodes: [master.id] };
@@ -190,7 +190,7 @@ test('a master that would load an outdated append-only file', async () => {
   await wellAgain();
 });
 
-test('a master that forgets and restarts by itself', { tags: ['docker'] }, async () => {
+test('a master that forgets and restarts by itself', { tags: ['docker', 'release'] }, async () => {
   await docker('update', '--restart', 'always', containerOf(master).name);
   await set(master, 'appendonly', 'no');
   await fixture.run(master, 'CONFIG', 'REWRITE');
@@ -201,13 +201,13 @@ test('a master that forgets and restarts by itself', { tags: ['docker'] }, async
   await wellAgain();
 });
 
-test('data that is on no volume', async () => {
+test('data that is on no volume', { tags: ['release'] }, async () => {
   await set(one, 'dir', '/tmp');
   await watch.expect(id, ['no-volume']);
   await set(one, 'dir', '/data');
 });
 
-test('a large server without a limit, on a machine that others use too', async () => {
+test('a large server without a limit, on a machine that others use too', { tags: ['release'] }, async () => {
   const machine = Number(
     /total_system_memory:(\d+)/.exec(String(await fixture.run(one, 'INFO', 'memory')))?.[1],
   );
@@ -225,7 +225,7 @@ test('a large server without a limit, on a machine that others use too', async (
   await wellAgain();
 });
 
-test('a port that another container has taken', async () => {
+test('a port that another container has taken', { tags: ['release'] }, async () => {
   await docker('stop', '-t', '1', containerOf(two).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container?.state === 'exited');
   const intruder = `t-intruder-${id.slice(0, 8)}`;
@@ -262,7 +262,7 @@ test('a master that is stopped', async () => {
   await wellAgain();
 });
 
-test('a container killed for its memory', { tags: ['docker'] }, async () => {
+test('a container killed for its memory', { tags: ['docker', 'release'] }, async () => {
   await docker('update', '--memory', '20m', '--memory-swap', '20m', containerOf(one).name);
   await fixture.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
   // The kernel kills the server in the middle of it.
@@ -278,7 +278,7 @@ test('a container killed for its memory', { tags: ['docker'] }, async () => {
   await wellAgain();
 });
 
-test('a container that keeps restarting', { tags: ['docker'] }, async () => {
+test('a container that keeps restarting', { tags: ['docker', 'release'] }, async () => {
   await docker('exec', containerOf(two).name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
   await docker('update', '--restart', 'always', containerOf(two).name);
   await docker('restart', '-t', '1', containerOf(two).name);

@@ -44,14 +44,14 @@ test('a quorum that cannot be had', async () => {
   await setAll('quorum', '2');
 });
 
-test('times that are not sensible', async () => {
+test('times that are not sensible', { tags: ['release'] }, async () => {
   await say(1, 'SET', name, 'down-after-milliseconds', '300');
   await watch.expect(id, ['odd-times']);
   await say(1, 'SET', name, 'down-after-milliseconds', '3000');
   await wellAgain();
 });
 
-test('nodes that differ in a setting', async () => {
+test('nodes that differ in a setting', { tags: ['release'] }, async () => {
   await say(1, 'SET', name, 'down-after-milliseconds', '9000');
   await fixture.run(node(2), 'CONFIG', 'SET', 'maxmemory', '100mb');
   expect(sentences(await watch.expect(id, ['settings-differ']))).toEqual([
@@ -69,14 +69,14 @@ test('a replica that sentinels are not permitted to promote', async () => {
   await fixture.run(node(1), 'ACL', 'SETUSER', 'default', '+@all');
 });
 
-test('a sentinel that the others may not ask for its vote', async () => {
+test('a sentinel that the others may not ask for its vote', { tags: ['release'] }, async () => {
   await fixture.run(at(1), 'ACL', 'SETUSER', 'default', '-sentinel|is-master-down-by-addr');
   const [found] = sentences(await watch.expect(id, ['blocked-commands']));
   expect(found).toContain(`${at(1).name} does not permit: SENTINEL IS-MASTER-DOWN-BY-ADDR`);
   await fixture.run(at(1), 'ACL', 'SETUSER', 'default', '+@all');
 });
 
-test('a sentinel that announces a port on which it does not listen', async () => {
+test('a sentinel that announces a port on which it does not listen', { tags: ['release'] }, async () => {
   await say(2, 'CONFIG', 'SET', 'announce-port', '1');
   const [found] = sentences(await watch.expect(id, ['sentinel-cannot-reach']));
   expect(found).toContain(`cannot reach ${at(2).name}: it announces the address ${at(2).container?.ip}:1`);
@@ -84,7 +84,7 @@ test('a sentinel that announces a port on which it does not listen', async () =>
   await wellAgain();
 });
 
-test('nobody who may be promoted', async () => {
+test('nobody who may be promoted', { tags: ['release'] }, async () => {
   for (const i of [1, 2]) await fixture.run(node(i), 'CONFIG', 'SET', 'replica-priority', '0');
   const [found] = await watch.expect(id, ['no-candidate']);
   expect(found?.remedy).toMatchObject({
@@ -94,7 +94,7 @@ test('nobody who may be promoted', async () => {
   await wellAgain();
 });
 
-test('sentinels without the password', async () => {
+test('sentinels without the password', { tags: ['release'] }, async () => {
   for (const n of data)
     await fixture.run(n, 'CONFIG', 'SET', 'masterauth', 's3cret', 'requirepass', 's3cret');
   const [found] = await watch.expect(id, ['no-auth-pass']);
@@ -107,7 +107,7 @@ test('sentinels without the password', async () => {
   await wellAgain();
 });
 
-test('sentinels that give no name, where nobody comes in without one', async () => {
+test('sentinels that give no name, where nobody comes in without one', { tags: ['release'] }, async () => {
   for (const n of data) {
     await fixture.run(n, 'ACL', 'SETUSER', 'watcher', 'on', '>s3cret', '+@all', '~*', '&*');
     // Whoever is in stays in.
@@ -127,7 +127,7 @@ test('sentinels that give no name, where nobody comes in without one', async () 
   await wellAgain();
 });
 
-test('a replica that knows its master by another address', async () => {
+test('a replica that knows its master by another address', { tags: ['release'] }, async () => {
   const follow = async (host = '') => {
     for (const i of [1, 2]) await fixture.run(node(i), 'REPLICAOF', host, String(node(0).port));
   };
@@ -141,7 +141,7 @@ test('a replica that knows its master by another address', async () => {
   await wellAgain();
 });
 
-test('a sentinel that watches under another name', async () => {
+test('a sentinel that watches under another name', { tags: ['release'], timeout: 120_000 }, async () => {
   await say(2, 'REMOVE', name);
   await monitor(2, 'mymaster', node(0));
   await watch.expect(id, ['names-differ']);
@@ -149,9 +149,9 @@ test('a sentinel that watches under another name', async () => {
   await monitor(2, name, node(0));
   await say(2, 'SET', name, 'down-after-milliseconds', '3000', 'failover-timeout', '60000');
   await wellAgain();
-}, 120_000);
+});
 
-test('a sentinel that names another master', async () => {
+test('a sentinel that names another master', { tags: ['release'], timeout: 120_000 }, async () => {
   await say(2, 'REMOVE', name);
   await monitor(2, name, node(1));
   const [found] = await watch.expect(id, ['masters-differ']);
@@ -162,7 +162,7 @@ test('a sentinel that names another master', async () => {
   await monitor(2, name, node(0));
   await say(2, 'SET', name, 'down-after-milliseconds', '3000', 'failover-timeout', '60000');
   await wellAgain();
-}, 120_000);
+});
 
 test('too few sentinels are there', async () => {
   await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(2)).name);
@@ -173,8 +173,8 @@ test('too few sentinels are there', async () => {
 }, 120_000);
 
 test('sentinels that cannot reach anybody fail over, again and again, a master that answers', {
+  tags: ['docker', 'release'],
   timeout: 150_000,
-  tags: ['docker'],
 }, async () => {
   const addresses = data.map((n) => n.container?.ip ?? '');
   try {
@@ -190,16 +190,16 @@ test('sentinels that cannot reach anybody fail over, again and again, a master t
   await wellAgain();
 });
 
-test('a sentinel that was paused', async () => {
+test('a sentinel that was paused', { tags: ['release'], timeout: 120_000 }, async () => {
   await docker('pause', containerOf(at(0)).name);
   await new Promise((r) => setTimeout(r, 3000));
   await docker('unpause', containerOf(at(0)).name);
   await fixture.see(id, 'running', 5000, (t) => t.nodes.every((n) => n.container?.state === 'running'));
   await watch.expect(id, ['tilt']);
   await wellAgain();
-}, 120_000);
+});
 
-test('a sentinel and a replica that are gone for good', async () => {
+test('a sentinel and a replica that are gone for good', { tags: ['release'] }, async () => {
   const gone = [at(2), node(2)].map(containerOf);
   await docker('rm', '-f', ...gone.map((one) => one.name));
   await docker('volume', 'rm', ...gone.flatMap((one) => one.volumeName ?? []));
@@ -212,7 +212,7 @@ test('a sentinel and a replica that are gone for good', async () => {
   ]);
 });
 
-test('two sentinels are too few from the start', async () => {
+test('two sentinels are too few from the start', { tags: ['release'] }, async () => {
   const t = await fixture.create(
     await fixture.spec('sentinel', 'valkey/valkey:8.1', { sentinels: 2, quorum: 2, replicas: 1 }),
   );

@@ -58,7 +58,7 @@ async function well(topologyId: string): Promise<void> {
     expect(String(await fixture.run(n, 'MODULE', 'LIST'))).toContain('redisearch.so');
 }
 
-test('a cluster starts again, whoever restarts it', { tags: ['core'] }, async () => {
+test('a cluster starts again, whoever restarts it', async () => {
   const nodes = fixture.get(cluster).nodes;
   await rewrite(nodes);
   const ids = nodes.map((n) => n.id);
@@ -70,7 +70,7 @@ test('a cluster starts again, whoever restarts it', { tags: ['core'] }, async ()
   expect(await repairer.rules(cluster)).not.toContain('modules-twice');
 });
 
-test('sentinels fail over, and both masters start again', async () => {
+test('sentinels fail over, and both masters start again', { tags: ['release'] }, async () => {
   const quick = { ...quickFailover(2000), replicas: 1 };
   const { id } = await fixture.create(await fixture.spec('sentinel', image, quick));
   const [old] = dataNodes(fixture.get(id));
@@ -105,7 +105,9 @@ tar -c . | docker import "$@"`;
   return tag;
 }
 
-test('a module that only the image’s own command loads is there, also after a restart', async () => {
+test('a module that only the image’s own command loads is there, also after a restart', {
+  tags: ['release'],
+}, async () => {
   const tag = await loadedByCommand();
   const { id, nodes } = await fixture.create(await fixture.spec('replication', tag, { replicas: 1 }));
   await well(id);
@@ -127,7 +129,9 @@ async function madeBefore({ container }: NodeSnapshot): Promise<void> {
   await fixture.monitor.relist();
 }
 
-test('a node of version 1.0.0 is started from here, and by anybody once it is repaired', async () => {
+test('a node of version 1.0.0 is started from here, and by anybody once it is repaired', {
+  tags: ['release'],
+}, async () => {
   const node = () => {
     const found = fixture.get(cluster).nodes.find((n) => n.intended === 'replica');
     if (!found) throw new Error('no replica');
@@ -166,7 +170,7 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
 });
 
 test('a server made by hand has the finding, unless its file alone loads the module', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   const byHand = new Repairer(hand.monitor);
   const conf = 'protected-mode no\n';
@@ -209,7 +213,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
   byHand.dispose();
 });
 
-test('exported servers start again', { tags: ['docker'] }, async () => {
+test('exported servers start again', { tags: ['docker', 'release'] }, async () => {
   const { id } = await fixture.create(await fixture.spec('replication', image, { replicas: 1 }));
   const blueprint = await blueprintNow(fixture.monitor, id, work().signal);
   await removeTopology(fixture.monitor, id, work());

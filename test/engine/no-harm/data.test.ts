@@ -28,9 +28,7 @@ test('across histories, the replica that has all keys of the other becomes maste
   expect(await project.backups()).toEqual([]);
 });
 
-test('if each has data of its own, the loss needs consent, and is backed up', {
-  tags: ['core'],
-}, async () => {
+test('if each has data of its own, the loss needs consent, and is backed up', async () => {
   const project = await ring({
     a: ['SET k mine', '-n 2 SET only here'],
     b: ['MSET k theirs x 1 y 2'],
@@ -89,7 +87,9 @@ test('a replica that was connected to the end is preferred to a stale one with m
   expect(await project.failOver('b')).toMatch(/-b is now master.*-stale is in the backup/);
 });
 
-test('a replica follows its master to a new container, instead of becoming a second one', async () => {
+test('a replica follows its master to a new container, instead of becoming a second one', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   const [command, folder] = [`${SERVER} --dir /conf --appendonly yes`, await project.config('')];
   await project.service('db-1', command, folder);

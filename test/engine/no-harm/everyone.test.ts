@@ -15,7 +15,9 @@ async function sentinel(project: UserProject, name: string, ...lines: string[]):
   await project.service(name, 'redis-sentinel /conf/server.conf', await project.config(file));
 }
 
-test('a failover stops for a locked sentinel that cannot be placed, and works once its password is given', async () => {
+test('a failover stops for a locked sentinel that cannot be placed, and works once its password is given', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   const file = await project.config(
@@ -45,7 +47,9 @@ test('a failover names a sentinel that is out of sight, and goes ahead once that
   expect(await project.failOver('a')).toMatch(/-b is now master/);
 });
 
-test('a sentinel that a majority tells, and replicas that are locked or stopped, prevent no failover', async () => {
+test('a sentinel that a majority tells, and replicas that are locked or stopped, prevent no failover', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   await project.service(
@@ -76,7 +80,9 @@ test('a master that only lacks our password is not replaced as if it were lost',
   expect(await project.cli('a', '-a', 'hidden', 'ROLE')).toMatch(/^master/);
 });
 
-test('the password of a sentinel is found in the file that a script for several roles has made', async () => {
+test('the password of a sentinel is found in the file that a script for several roles has made', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   const folder = await project.folder({
@@ -89,7 +95,9 @@ test('the password of a sentinel is found in the file that a script for several 
   expect(project.inShort(await project.look('a'))).toEqual(['a master', 'b replica', 's sentinel']);
 });
 
-test('a sentinel that obeys but cannot save does not make a failover fail', async () => {
+test('a sentinel that obeys but cannot save does not make a failover fail', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   const file = await project.file('s.conf', `sentinel monitor main ${await project.ip('a')} 6379 1`);
@@ -104,7 +112,9 @@ test('a sentinel that obeys but cannot save does not make a failover fail', asyn
   await project.says('s', `-p 26379 ${MASTER}`, new RegExp(await project.ip('b')));
 });
 
-test('the master of another project at the address of a former replica stays a topology of its own', async () => {
+test('the master of another project at the address of a former replica stays a topology of its own', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.pair();
   await project.service('other', `${SERVER} --requirepass its-own`, { project: project.name('two') });
@@ -114,7 +124,7 @@ test('the master of another project at the address of a former replica stays a t
   expect(project.inShort(await project.look('other'))).toEqual(['other master']);
 });
 
-test('services with a mistyped master stay with their siblings', async () => {
+test('services with a mistyped master stay with their siblings', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   await project.service('master', SERVER);
   await project.service('replica-1', `${SERVER} --replicaof master 6379`);

@@ -37,7 +37,9 @@ async function start(
   return file.read;
 }
 
-test('a replica that lacks only masteruser gets that one line, and connects after a restart too', async () => {
+test('a replica that lacks only masteruser gets that one line, and connects after a restart too', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   const before = '# mine\r\nreplicaof a 6379\r\nmasterauth sync-pw\r\n';
   const read = await start(project, USERS, before);
@@ -48,7 +50,9 @@ test('a replica that lacks only masteruser gets that one line, and connects afte
   await project.says('b', 'INFO replication', /link_status:up/);
 });
 
-test('the administrator is not put in place of a user whose password is unknown', async () => {
+test('the administrator is not put in place of a user whose password is unknown', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   const before = 'replicaof a 6379\nmasteruser sync\nmasterauth typo\n';
   const read = await start(project, USERS, before);
@@ -81,22 +85,26 @@ test.each([
   ['the container’s command sets another value', `${WITH_FILE} --masterauth typo`, ''],
   ['the configuration file cannot be written', WITH_FILE, ':ro'],
   ['a start script', ['sh', '-c', 'cp /conf/server.conf my.conf; exec redis-server my.conf'], ''],
-])('plan and result say that a restart undoes a repair: %s', async (reason, command, mode) => {
-  const project = await UserProject.create();
-  await project.service('a', WITH_FILE, await project.config('requirepass secret'));
-  const { mount } = await project.config('replicaof a 6379\n');
-  await project.service('b', command, { mount: mount + mode });
-  const { plans } = await planRepairs(project.app, (await project.look('b')).id, {});
-  const shown = plans.flatMap(({ plan }) => [...plan.givesUp, ...plan.steps.map(({ what }) => what)]);
-  expect(shown.map((line) => render(line)).join()).toContain(reason);
-  expect(shown.map((line) => render(line)).join()).not.toContain('saved');
-  expect(await project.repair('b')).toContain(reason);
-  await project.says('b', 'INFO replication', /link_status:up/);
-  await project.docker('restart', project.name('b'));
-  await project.says('b', 'CONFIG GET masterauth', /^masterauth(\ntypo)?$/);
-});
+])(
+  'plan and result say that a restart undoes a repair: %s',
+  { tags: ['release'] },
+  async (reason, command, mode) => {
+    const project = await UserProject.create();
+    await project.service('a', WITH_FILE, await project.config('requirepass secret'));
+    const { mount } = await project.config('replicaof a 6379\n');
+    await project.service('b', command, { mount: mount + mode });
+    const { plans } = await planRepairs(project.app, (await project.look('b')).id, {});
+    const shown = plans.flatMap(({ plan }) => [...plan.givesUp, ...plan.steps.map(({ what }) => what)]);
+    expect(shown.map((line) => render(line)).join()).toContain(reason);
+    expect(shown.map((line) => render(line)).join()).not.toContain('saved');
+    expect(await project.repair('b')).toContain(reason);
+    await project.says('b', 'INFO replication', /link_status:up/);
+    await project.docker('restart', project.name('b'));
+    await project.says('b', 'CONFIG GET masterauth', /^masterauth(\ntypo)?$/);
+  },
+);
 
-test('a failover leaves a file alone that several nodes start with', async () => {
+test('a failover leaves a file alone that several nodes start with', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   const file = await project.config('maxmemory 50mb\n');
   await project.service('a', WITH_FILE, file);
@@ -106,7 +114,7 @@ test('a failover leaves a file alone that several nodes start with', async () =>
   expect(await file.read()).toBe('maxmemory 50mb\n');
 });
 
-test('a sentinel that has to monitor anew keeps its own login', async () => {
+test('a sentinel that has to monitor anew keeps its own login', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   const users = `${USERS}user watch on ${hashed('watch-pw')} &* +@all -@write\n`;
   await project.service('master', WITH_FILE, await project.config(users));
@@ -120,7 +128,9 @@ test('a sentinel that has to monitor anew keeps its own login', async () => {
   expect(await file.read()).not.toContain('admin');
 });
 
-test('a sentinel gets a password that we were given if no other will do, and plan and result say that it stores it', async () => {
+test('a sentinel gets a password that we were given if no other will do, and plan and result say that it stores it', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.service(
     'master',
@@ -141,7 +151,9 @@ test('a sentinel gets a password that we were given if no other will do, and pla
   expect(await file.read()).toMatch(/auth-pass main "?given/);
 });
 
-test('for mere advice, a container is recreated only if the finding is named', async () => {
+test('for mere advice, a container is recreated only if the finding is named', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.service('a', `${SERVER} --dir /tmp --appendonly yes`);
   await project.says('a', 'SET k v', /OK/);
@@ -153,7 +165,7 @@ test('for mere advice, a container is recreated only if the finding is named', a
   expect(await containerId()).not.toBe(before);
 });
 
-test('a repair that times out says what is in its way', async () => {
+test('a repair that times out says what is in its way', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   await project.service('master', `${SERVER} --protected-mode yes`);
   await project.service('b', `${SERVER} --replicaof master 6380`);
@@ -169,7 +181,7 @@ test('a repair that times out says what is in its way', async () => {
   );
 });
 
-test('a password that was in no file goes into none', async () => {
+test('a password that was in no file goes into none', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   await project.service('a', `${SERVER} --requirepass secret`);
   const file = await project.config('replicaof a 6379\n');
@@ -179,7 +191,7 @@ test('a password that was in no file goes into none', async () => {
   expect(await file.read()).toBe('replicaof a 6379\n');
 });
 
-test('a wrong port is corrected without replacing the host name', async () => {
+test('a wrong port is corrected without replacing the host name', { tags: ['release'] }, async () => {
   const project = await UserProject.create();
   const read = await start(project, 'port 6380', 'replicaof a 6379\n');
   expect(await project.repair('b')).toContain('Saved in the configuration file');
@@ -189,7 +201,9 @@ test('a wrong port is corrected without replacing the host name', async () => {
   ).toBeGreaterThan(0);
 });
 
-test('what a sentinel has saved in a mounted folder is not left for the user to edit', async () => {
+test('what a sentinel has saved in a mounted folder is not left for the user to edit', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   await project.service('a', WITH_FILE, await project.config('requirepass current'));
   const file = await project.config(

@@ -54,7 +54,7 @@ async function expectCured(
 
 const LONG = { timeout: 300_000 };
 
-test('a frozen master under sentinels', LONG, () =>
+test('a frozen master under sentinels', { ...LONG, tags: ['release'] }, () =>
   expectCured('sentinel', { ...quickFailover(2000), clients: 'host' }, 'freeze', [
     // node-redis follows the sentinels by default.
     ...ofEach('plain', {}).filter(({ library }) => library !== 'node-redis'),
@@ -64,7 +64,7 @@ test('a frozen master under sentinels', LONG, () =>
   ]),
 );
 
-test('a frozen master of a cluster', LONG, () =>
+test('a frozen master of a cluster', { ...LONG, tags: ['release'] }, () =>
   expectCured('cluster', { nodeTimeoutMs: 2000, clients: 'host' }, 'freeze', [
     ...ofEach('plain', {}),
     { name: 'node-redis-subscriber', library: 'node-redis', work: 'subscribe' },

@@ -111,16 +111,20 @@ const LONG = { timeout: 300_000 };
 test.each([
   ['sentinel', quickFailover(2000)],
   ['cluster', { nodeTimeoutMs: 2000 }],
-] as const)('%s: it survives a killed and a frozen master', LONG, async (shape, changes) => {
-  const { name } = await create(shape, 'redis:8.6', { ...changes, clients: 'host' });
-  const working = await startPrograms((library) => succeed('code', name, '--library', library));
-  for (const fault of FAULTS) {
-    await working();
-    const { stdout, stderr } = await cli('drill', name, '--fault', fault, '--json');
-    expect(stdout, stderr).toContain('programs');
-    expectSurvived(fault, JSON.parse(stdout));
-  }
-});
+] as const)(
+  '%s: it survives a killed and a frozen master',
+  { ...LONG, tags: ['release'] },
+  async (shape, changes) => {
+    const { name } = await create(shape, 'redis:8.6', { ...changes, clients: 'host' });
+    const working = await startPrograms((library) => succeed('code', name, '--library', library));
+    for (const fault of FAULTS) {
+      await working();
+      const { stdout, stderr } = await cli('drill', name, '--fault', fault, '--json');
+      expect(stdout, stderr).toContain('programs');
+      expectSurvived(fault, JSON.parse(stdout));
+    }
+  },
+);
 
 function endpointCode(library: Library, port: string | undefined): string {
   const direct = connectionInfo(topology('sentinel', []), 'host', false);
@@ -152,12 +156,18 @@ console.log(await client.blPop('{b}:nothing', ${blockSeconds}), await client.get
   expect(output).toEqual({ stdout: 'hello\nnull 1000\n', stderr: '' });
 }
 
-test('the watchdog of node-redis disturbs no ordinary use of a cluster', LONG, async () => {
+test('the watchdog of node-redis disturbs no ordinary use of a cluster', {
+  ...LONG,
+  tags: ['release'],
+}, async () => {
   const { name } = await create('cluster', 'redis:8.6', { replicas: 0, clients: 'host' });
   await expectUndisturbed(await succeed('code', name, '--library', 'node-redis'), 6);
 });
 
-test('the watchdog of node-redis disturbs no ordinary use of an endpoint', LONG, async () => {
+test('the watchdog of node-redis disturbs no ordinary use of an endpoint', {
+  ...LONG,
+  tags: ['release'],
+}, async () => {
   await using redis = await startTopology({ image: 'redis:8.6', shape: 'replication', endpoint: true });
   await expectUndisturbed(endpointCode('node-redis', redis.env.REDIS_PORT), 1);
 });

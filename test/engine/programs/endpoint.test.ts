@@ -62,7 +62,7 @@ test('a web server that knows one address fails a freeze, and is told what it lo
   expect(code).toBe(1);
 });
 
-test('with the advised option, it passes', async () => {
+test('with the advised option, it passes', { tags: ['release'] }, async () => {
   const { code, result } = await drillWebServer(timeout);
   expect(result.programs).toMatchObject([{ verdict: 'survived', outcome: 'back', lostWrites: 0 }]);
   expect(result.requests.slow).toBeGreaterThan(0);
@@ -72,13 +72,18 @@ test('with the advised option, it passes', async () => {
 test.each([
   ['close', 0, { verdict: 'survived', lostWrites: 0 }],
   ['silent', 1, { verdict: 'failed', ending: 'silent' }],
-])('a planned failover with %s exits with %i for a plain client', async (mode, exitCode, program) => {
-  const { code, result } = await drillWebServer('', ['--drill', 'failover', '--old-connections', mode]);
-  expect([code, result.programs]).toMatchObject([exitCode, [program]]);
-});
+])(
+  'a planned failover with %s exits with %i for a plain client',
+  { tags: ['release'] },
+  async (mode, exitCode, program) => {
+    const { code, result } = await drillWebServer('', ['--drill', 'failover', '--old-connections', mode]);
+    expect([code, result.programs]).toMatchObject([exitCode, [program]]);
+  },
+);
 
 test.each(['sentinel', 'replication'])(
   'a planned failover with keep gives a plain client READONLY, and its advice fixes that: %s',
+  { tags: ['release'] },
   async (shape) => {
     const how = ['--shape', shape, '--drill', 'failover', '--old-connections', 'keep'];
     const plain = await drillWebServer('', how);
@@ -100,6 +105,7 @@ setInterval(() => reader.get('visits'), 100);`;
 
 test.each(['sentinel', 'replication'])(
   'a planned failover with keep passes a program that only reads and subscribes: %s',
+  { tags: ['release'] },
   async (shape) => {
     const small = ['--image', SMALL.image, '--shape', shape, '--replicas', '1'];
     const drill = ['--endpoint', '--drill', 'failover', '--old-connections', 'keep', '--json'];
@@ -113,6 +119,7 @@ test.each([
   { fault: 'kill', oldConnections: 'silent', plain: 'failed' },
 ] as const)(
   'after a $fault with $oldConnections, a plain client has $plain',
+  { tags: ['release'] },
   async ({ plain, ...request }) => {
     await using redis = await startTopology({ ...SMALL, ...quickFailover(1000), endpoint: true });
     const clients = [

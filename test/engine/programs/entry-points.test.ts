@@ -35,7 +35,9 @@ test('run --drill fails a program that loses writes, and says what to change', a
   expect(code).toBe(1);
 });
 
-test('run --drill passes a program that survives, prints only JSON, and stops the program', async () => {
+test('run --drill passes a program that survives, prints only JSON, and stops the program', {
+  tags: ['release'],
+}, async () => {
   const cured = commandOf({ ...shop, fix: ['slotsRefreshInterval: 2000'] });
   const { code, stdout } = await cli('run', ...CLUSTER, '--drill', 'freeze', '--json', '--', ...cured);
   // It shares the command's standard error, which has been closed by now.
@@ -49,7 +51,9 @@ test('run --drill proves nothing about a program that has ended', async () => {
   expect([code, stderr]).toEqual([1, expect.stringContaining('exited with code 0 before the drill began')]);
 });
 
-test('after a failover, --watch-clients names the program whose script is missing, and no other', async () => {
+test('after a failover, --watch-clients names the program whose script is missing, and no other', {
+  tags: ['release'],
+}, async () => {
   await using redis = await startTopology({ shape: 'sentinel', image: 'redis:8.0', replicas: 1 });
   const recipes = [
     { ...shop, work: 'script' },
@@ -70,7 +74,9 @@ test('the limits of a drill are refused without one', async () => {
   expect([code, stderr]).toEqual([2, expect.stringContaining("'--max-lost' needs '--drill <fault>'")]);
 });
 
-test('the library tells about a client of the test itself, also with users', async () => {
+test('the library tells about a client of the test itself, also with users', {
+  tags: ['release'],
+}, async () => {
   await using redis = await startTopology({
     shape: 'cluster',
     image: 'valkey/valkey:9.1',

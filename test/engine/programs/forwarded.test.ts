@@ -67,6 +67,7 @@ test.each(['host', 'containers'])(
 
 test.each(['host', 'containers'])(
   'a program can pass the address from a reply to a server, with clients: %s',
+  { tags: ['release'] },
   async (clients) => {
     await using redis = await startTopology({ ...SENTINEL, clients });
     const client = closing(new Redis(redis.url));
@@ -80,6 +81,7 @@ test.each(['host', 'containers'])(
 
 test.each(['host', 'containers'])(
   'sentinels for clients: %s, with TLS and users, lead to the forwarder of the next master',
+  { tags: ['release'] },
   async (clients) => {
     await using redis = await startTopology({ ...SENTINEL, clients, tls: true, auth: 'users' });
     const [tls, { password }] = [tlsOf(redis), redis];
@@ -123,7 +125,9 @@ test('a frozen node is silent, a killed one refuses connections, and an added on
   );
 });
 
-test('a disconnected master is silent, also behind a published port', { tags: ['docker'] }, async () => {
+test('a disconnected master is silent, also behind a published port', {
+  tags: ['docker', 'release'],
+}, async () => {
   await using redis = await startTopology({ image, shape: 'cluster', nodeTimeoutMs: 1000, forward: true });
   const client = (connectionName: string, more = {}) =>
     closing(new Cluster(redis.nodes, { redisOptions: { connectionName }, ...more }));
@@ -135,7 +139,9 @@ test('a disconnected master is silent, also behind a published port', { tags: ['
   ]);
 });
 
-test('a client that dials the nodes is sampled beside one that is forwarded', async () => {
+test('a client that dials the nodes is sampled beside one that is forwarded', {
+  tags: ['release'],
+}, async () => {
   await using redis = await startTopology({ ...SENTINEL, clients: 'host' });
   const client = (connectionName: string, sentinels: Address[]) =>
     closing(new Redis({ sentinels, name: redis.masterName, connectionName }));
@@ -153,6 +159,7 @@ test.each([
   ['cluster', { image, shape: 'cluster', nodeTimeoutMs: 1000, forward: true }],
 ] as const)(
   '%s: the verdicts on BullMQ, node-redis and a subscriber agree with their logs',
+  { tags: ['release'] },
   async (_, options) => {
     await using redis = await startTopology(options);
     const recipes = [
@@ -179,11 +186,11 @@ test.each([
   },
 );
 
-const POSIX = { tags: ['posix'] };
-
 const SINGLE = ['run', '--image', image, '--replicas', '0', '--drill', 'freeze', '--json'];
 
-test('with --port, the variables name that port, and the program is sampled', POSIX, async () => {
+test('with --port, the variables name that port, and the program is sampled', {
+  tags: ['posix', 'release'],
+}, async () => {
   const port = `${await freePort()}`;
   const program = commandOf({ name: 'shop', library: 'ioredis', fixed: true });
   const words = ['sh', '-c', `test "$REDIS_PORT" = ${port} && exec "$@"`, '-', ...program];
@@ -193,7 +200,9 @@ test('with --port, the variables name that port, and the program is sampled', PO
   expect(stdout).not.toContain('"via"');
 });
 
-test('run --drill samples a program that finds the nodes by itself', POSIX, async () => {
+test('run --drill samples a program that finds the nodes by itself', {
+  tags: ['posix', 'release'],
+}, async () => {
   const program = commandOf({ name: 'shop', library: 'ioredis', fixed: true });
   const lookUp = `eval "$(${COMMAND} env "$REDIS_TOPOLOGY")" && exec "$@"`;
   const { code, stdout, stderr } = await cli(...SINGLE, '--', 'sh', '-c', lookUp, '-', ...program);

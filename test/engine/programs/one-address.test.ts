@@ -1,7 +1,7 @@
 // @module-tag posix
 // Programs that know one address fail a drill, run the line that its report advises, and pass the next one.
 import { join } from 'node:path';
-import { type ExpectStatic, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { CLIENT_LIBRARIES } from '../../../src/domain/programs/client-libraries';
 import { cli } from '../../fixtures/command-line';
 import { quickFailover } from '../../fixtures/fixture';
@@ -51,7 +51,7 @@ async function drill(how: readonly string[], hold: string, command: readonly str
 }
 
 /** @param usual the line with which it fails, if it does not by default */
-async function expectCured(expect: ExpectStatic, library: Library, how: readonly string[], usual = '') {
+async function expectCured(library: Library, how: readonly string[], usual = '') {
   const before = await drill(how, '4s', await PROGRAMS[library](usual));
   const said = JSON.stringify(before.programs) + before.log.slice(-1500);
   const code = before.programs.flatMap(({ advice }) => advice.flatMap((one) => one.code));
@@ -63,39 +63,38 @@ async function expectCured(expect: ExpectStatic, library: Library, how: readonly
   expect([after.code, after.programs], told).toMatchObject([0, [{ verdict: 'survived' }]]);
 }
 
-const LONG = { tags: ['release'], timeout: 300_000, concurrent: true };
+const LONG = { tags: ['release'], timeout: 300_000 };
 
 test.for<Library>(['node-redis', 'redis-py', 'phpredis', 'GLIDE'])(
   '%s leaves a silent connection',
   LONG,
-  (library, { expect }) => expectCured(expect, library, planned('silent')),
+  (library) => expectCured(library, planned('silent')),
 );
 
 // A client that reconnects before the failover sends AUTH to the frozen master, which must time out too.
 test.for<Library>(['node-redis', 'redis-py', 'phpredis'])(
   '%s leaves a frozen master that requires a password',
   LONG,
-  (library, { expect }) =>
-    expectCured(expect, library, ['--endpoint', '--auth', 'password', ...freeze(5000)]),
+  (library) => expectCured(library, ['--endpoint', '--auth', 'password', ...freeze(5000)]),
 );
 
 // In a planned failover, UNBLOCKED would make it reconnect before its connections go silent.
-test('Sidekiq leaves a frozen master', LONG, ({ expect }) =>
-  expectCured(expect, 'Sidekiq', ['--endpoint', ...FREEZE], 'config.redis = { timeout: 60 }'),
+test('Sidekiq leaves a frozen master', LONG, () =>
+  expectCured('Sidekiq', ['--endpoint', ...FREEZE], 'config.redis = { timeout: 60 }'),
 );
 
 test.for<Library>(['node-redis', 'redis-py', 'phpredis', 'GLIDE', 'Celery'])(
   '%s leaves a demoted master',
   LONG,
-  (library, { expect }) => expectCured(expect, library, planned('keep')),
+  (library) => expectCured(library, planned('keep')),
 );
 
-test('Sidekiq needs no advice to leave a demoted master', LONG, async ({ expect }) => {
+test('Sidekiq needs no advice to leave a demoted master', LONG, async () => {
   const { code, programs } = await drill(planned('keep'), '20s', await PROGRAMS.Sidekiq(''));
   expect([code, programs]).toMatchObject([0, [{ verdict: 'survived' }]]);
 });
 
-test('Sidekiq follows the sentinels with its line', LONG, async ({ expect }) => {
+test('Sidekiq follows the sentinels with its line', LONG, async () => {
   const line = CLIENT_LIBRARIES.find(({ title }) => title === 'Sidekiq')?.follow.sentinel ?? '';
   const { programs } = await drill(FREEZE, '20s', await PROGRAMS.Sidekiq(line));
   expect(programs).toMatchObject([{ outcome: 'back', hung: false }]);

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
 import { watchPrograms } from '../../../src/app/programs';
 import { killContainer } from '../../../src/docker/containers';
@@ -17,7 +17,6 @@ import { ensureStockClients } from '../../fixtures/client-programs';
 import { cli } from '../../fixtures/command-line';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
-import { describeRows, forRelease } from '../../fixtures/variants';
 import { endPrograms, expectSameTimes, startPrograms } from './run-program';
 
 const { fixture, create } = topologiesPerTest();
@@ -91,7 +90,10 @@ test(
   },
 );
 
-test('the list of programs shows who follows a failover, and who does not come back', ALL, async () => {
+test('the list of programs shows who follows a failover, and who does not come back', {
+  ...ALL,
+  tags: ['release'],
+}, async () => {
   const t = await create('sentinel', 'redis:8.6', quickFailover(2000));
   await startPrograms(t, 'ioredis', 'ioredis-fixed');
   const list = new ProgramList(fixture.monitor, () => {});
@@ -115,7 +117,7 @@ test('the list of programs shows who follows a failover, and who does not come b
   ]);
 });
 
-test('the command line reports on programs if it is asked to', ALL, async () => {
+test('the command line reports on programs if it is asked to', { ...ALL, tags: ['release'] }, async () => {
   const t = await create('cluster', 'redis:8.0');
   await startPrograms(t, 'ioredis');
   const [first, second] = topologyStructure(t).shards.map(({ master }) => master?.name ?? '');
@@ -138,17 +140,17 @@ const PYTHON = { good: ['redis-py'], bad: ['redis-py-fixed'] };
 const STUCK = { good: ['ioredis-timeout'], bad: ['ioredis-stuck'] };
 const BULLMQ = { good: ['bullmq'], bad: [] };
 
-describeRows<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
+describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
   ['sentinel', 'redis:8.6', 'kill', JAVASCRIPT],
   ['sentinel', 'redis:8.0', 'kill', PYTHON],
   ['cluster', 'valkey/valkey:9.1', 'freeze', { ...JAVASCRIPT, bad: ['ioredis-fixed'] }],
-  forRelease(['cluster', 'redis:7.0', 'kill', JAVASCRIPT]),
-  forRelease(['cluster', 'redis:8.0', 'kill', PYTHON]),
-  forRelease(['sentinel', 'valkey/valkey:8.1', 'kill', BULLMQ]),
+  ['cluster', 'redis:7.0', 'kill', JAVASCRIPT],
+  ['cluster', 'redis:8.0', 'kill', PYTHON],
+  ['sentinel', 'valkey/valkey:8.1', 'kill', BULLMQ],
   ['cluster', 'redis:8.6', 'kill', BULLMQ],
   ['sentinel', 'redis:8.6', 'freeze', STUCK],
 ])('a drill on %s on %s (%s)', (shape, image, fault, kinds) => {
-  test('reports which programs came back, when and where', ALL, async () => {
+  test('reports which programs came back, when and where', { ...ALL, tags: ['release'] }, async () => {
     const quick = shape === 'sentinel' ? quickFailover(1000) : { nodeTimeoutMs: 1000 };
     const t = await create(shape, image, quick as Partial<Spec>);
     if (kinds === PYTHON) await ensureStockClients();

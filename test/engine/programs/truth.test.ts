@@ -56,9 +56,7 @@ function expectTruth(all: readonly Compared[]): void {
       .toBeGreaterThan(0);
 }
 
-test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', {
-  tags: ['core'],
-}, async () => {
+test('a frozen master of a cluster: who hangs, loses writes or lacks its script is named', async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
   const some = PROGRAMS.filter(({ name }) => name === 'ioredis' || name === 'script');
   const all = await drillWith(t.name, 'freeze', 3, [...some, CAREFUL]);
@@ -70,7 +68,9 @@ test('a frozen master of a cluster: who hangs, loses writes or lacks its script 
   ]);
 });
 
-test('a write in the middle of which the master is frozen is not overlooked', async () => {
+test('a write in the middle of which the master is frozen is not overlooked', {
+  tags: ['release'],
+}, async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
   // Its scripts keep the master busy nearly all the time, so in most runs exactly one write is lost.
   const all = await drillWith(t.name, 'freeze', 3, [
@@ -85,7 +85,9 @@ test('a write in the middle of which the master is frozen is not overlooked', as
   }
 });
 
-test('a frozen master continues only when a program that left it no longer reads its replies', async () => {
+test('a frozen master continues only when a program that left it no longer reads its replies', {
+  tags: ['release'],
+}, async () => {
   const t = await create('cluster', 'redis:8.6', { nodeTimeoutMs: 1000, clients: 'host' });
   const all = await drillWith(t.name, 'freeze', 20, [CAREFUL]);
   expectTruth(all);
@@ -100,13 +102,11 @@ for (const [shape, fault, image] of [
   ['cluster', 'freeze', 'valkey/valkey:8.1'],
   ['cluster', 'disconnect', 'redis:8.6'],
 ] as const)
-  test(
-    `${shape}, ${fault}, ${image}: the report agrees with the logs of six programs`,
-    fault === 'disconnect' ? { tags: ['docker'] } : {},
-    async () => {
-      const quick = shape === 'sentinel' ? quickFailover(2000) : { nodeTimeoutMs: 2000 };
-      const t = await create(shape, image, { ...quick, clients: 'containers' });
-      await requireContainerAddresses(t.nodes);
-      expectTruth(await drillWith(t.name, fault, 10, PROGRAMS));
-    },
-  );
+  test(`${shape}, ${fault}, ${image}: the report agrees with the logs of six programs`, {
+    tags: fault === 'disconnect' ? ['docker', 'release'] : ['release'],
+  }, async () => {
+    const quick = shape === 'sentinel' ? quickFailover(2000) : { nodeTimeoutMs: 2000 };
+    const t = await create(shape, image, { ...quick, clients: 'containers' });
+    await requireContainerAddresses(t.nodes);
+    expectTruth(await drillWith(t.name, fault, 10, PROGRAMS));
+  });

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';

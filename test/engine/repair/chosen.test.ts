@@ -32,7 +32,9 @@ test('two sentinels and odd timeouts are only advice, and a repair restores the 
   expect(settings).toContain('down-after-milliseconds,130000,');
 });
 
-test('masters that were given no replica are only advice, also beside one that has', async () => {
+test('masters that were given no replica are only advice, also beside one that has', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0 }));
   await succeed('add', t.name, 'replica', '--of', node(t, (n) => n.index === 0).name);
   expect((await findingsOf(t.name)).filter((one) => one.startsWith('bare-master'))).toEqual([

@@ -57,46 +57,44 @@ const outcome = ({ repaired, remaining, resolved }: RepairResult) => ({
   resolved,
 });
 
-test(
-  'six nodes that were never joined become a cluster with replicas',
-  async () => {
-    for (const n of [1, 2, 3, 4, 5, 6])
-      await service(
-        `n${n}`,
-        'exec redis-server --cluster-enabled yes --cluster-node-timeout 5000 --repl-diskless-sync-delay 0',
-      );
-    expect(outcome(await repairAll('n1'))).toEqual({
-      repaired: ['cluster-never-created'],
-      remaining: [],
-      resolved: true,
-    });
-    const check = await hand.cli('n1', '--cluster', 'check', '127.0.0.1:6379');
-    expect(check).toContain('All 16384 slots covered');
-    expect(check.match(/1 additional replica/g)).toHaveLength(3);
-  },
-  TIMEOUT_MS,
-);
-
-test(
-  'sentinels with one id that monitor 127.0.0.1 find the master and each other, and keep their quorum',
-  async () => {
-    await masterWithReplica();
-    const file = `sentinel myid ${'c'.repeat(40)}\\nsentinel monitor main 127.0.0.1 6379 2\\n`;
-    for (const name of ['s1', 's2', 's3'])
-      await service(name, `[ -f s.conf ] || printf '${file}' >s.conf; exec redis-sentinel s.conf`);
-    const result = await repairAll('db');
-    expect(outcome(result)).toEqual({
-      repaired: ['same-sentinel-id', 'sentinel-wrong-address'],
-      remaining: [],
-      resolved: true,
-    });
-    expect(result.edits.map((edit) => render(edit)).join()).toContain('to “sentinel monitor main db 6379 2”');
-    expect(await hand.cli('s1', '-p', '26379', 'SENTINEL', 'MASTER', 'main')).toContain(
-      'num-other-sentinels\n2\nquorum\n2',
+test('six nodes that were never joined become a cluster with replicas', {
+  tags: ['release'],
+  timeout: TIMEOUT_MS,
+}, async () => {
+  for (const n of [1, 2, 3, 4, 5, 6])
+    await service(
+      `n${n}`,
+      'exec redis-server --cluster-enabled yes --cluster-node-timeout 5000 --repl-diskless-sync-delay 0',
     );
-  },
-  TIMEOUT_MS,
-);
+  expect(outcome(await repairAll('n1'))).toEqual({
+    repaired: ['cluster-never-created'],
+    remaining: [],
+    resolved: true,
+  });
+  const check = await hand.cli('n1', '--cluster', 'check', '127.0.0.1:6379');
+  expect(check).toContain('All 16384 slots covered');
+  expect(check.match(/1 additional replica/g)).toHaveLength(3);
+});
+
+test('sentinels with one id that monitor 127.0.0.1 find the master and each other, and keep their quorum', {
+  tags: ['release'],
+  timeout: TIMEOUT_MS,
+}, async () => {
+  await masterWithReplica();
+  const file = `sentinel myid ${'c'.repeat(40)}\\nsentinel monitor main 127.0.0.1 6379 2\\n`;
+  for (const name of ['s1', 's2', 's3'])
+    await service(name, `[ -f s.conf ] || printf '${file}' >s.conf; exec redis-sentinel s.conf`);
+  const result = await repairAll('db');
+  expect(outcome(result)).toEqual({
+    repaired: ['same-sentinel-id', 'sentinel-wrong-address'],
+    remaining: [],
+    resolved: true,
+  });
+  expect(result.edits.map((edit) => render(edit)).join()).toContain('to “sentinel monitor main db 6379 2”');
+  expect(await hand.cli('s1', '-p', '26379', 'SENTINEL', 'MASTER', 'main')).toContain(
+    'num-other-sentinels\n2\nquorum\n2',
+  );
+});
 
 test(
   'a killed master comes back as a replica, as the plan shows',
@@ -119,57 +117,53 @@ test(
   TIMEOUT_MS,
 );
 
-test(
-  'waiting for a node ends when it exits, with its last words',
-  async () => {
-    await masterWithReplica(
-      'if [ -f dump.rdb ]; then sleep 2; echo no space left; exit 3; fi; exec redis-server',
-    );
-    await hand.docker('stop', hand.name('db'));
-    await expect(repairAll('db')).rejects.toThrow(/exited.*code 3.*no space left/);
-  },
-  TIMEOUT_MS,
-);
+test('waiting for a node ends when it exits, with its last words', {
+  tags: ['release'],
+  timeout: TIMEOUT_MS,
+}, async () => {
+  await masterWithReplica(
+    'if [ -f dump.rdb ]; then sleep 2; echo no space left; exit 3; fi; exec redis-server',
+  );
+  await hand.docker('stop', hand.name('db'));
+  await expect(repairAll('db')).rejects.toThrow(/exited.*code 3.*no space left/);
+});
 
-test(
-  'sentinels on another network are the cause of not finding each other, and are connected',
-  async () => {
-    await masterWithReplica();
-    await hand.network('other');
-    const command = `echo sentinel monitor main ${await hand.ip('db')} 6379 2 >s.conf; echo sentinel down-after-milliseconds main 2000 >>s.conf; exec redis-sentinel s.conf`;
-    for (const name of ['s1', 's2', 's3']) await service(name, command, 'other');
-    await hand.until('the master is missed', async () =>
-      /status=sdown/.test(await hand.cli('s3', '-p', '26379', 'INFO')),
-    );
-    await hand.discover();
-    const { findings = [] } = (await app.diagnostics.diagnose(hand.of('db').id)) ?? {};
-    expect(findings.find(({ rule }) => rule === 'sentinels-apart')?.causedBy).toMatch(
-      /^sentinel-other-network/,
-    );
-    expect(outcome(await repairAll('db'))).toEqual({
-      repaired: ['sentinel-other-network'],
-      remaining: [],
-      resolved: true,
-    });
-  },
-  TIMEOUT_MS,
-);
+test('sentinels on another network are the cause of not finding each other, and are connected', {
+  tags: ['release'],
+  timeout: TIMEOUT_MS,
+}, async () => {
+  await masterWithReplica();
+  await hand.network('other');
+  const command = `echo sentinel monitor main ${await hand.ip('db')} 6379 2 >s.conf; echo sentinel down-after-milliseconds main 2000 >>s.conf; exec redis-sentinel s.conf`;
+  for (const name of ['s1', 's2', 's3']) await service(name, command, 'other');
+  await hand.until('the master is missed', async () =>
+    /status=sdown/.test(await hand.cli('s3', '-p', '26379', 'INFO')),
+  );
+  await hand.discover();
+  const { findings = [] } = (await app.diagnostics.diagnose(hand.of('db').id)) ?? {};
+  expect(findings.find(({ rule }) => rule === 'sentinels-apart')?.causedBy).toMatch(
+    /^sentinel-other-network/,
+  );
+  expect(outcome(await repairAll('db'))).toEqual({
+    repaired: ['sentinel-other-network'],
+    remaining: [],
+    resolved: true,
+  });
+});
 
-test(
-  'replicas of 127.0.0.1 on another network and without the password follow the master that they are named with',
-  async () => {
-    await hand.network('other');
-    await hand.run('db', '--net', hand.name('net'), 'redis:8.0', 'redis-server', '--requirepass', 'secret');
-    const lost = ['redis-server', '--requirepass', 'secret', '--replicaof', '127.0.0.1', '6379'];
-    for (const name of ['one', 'two'])
-      await hand.run(name, '--net', hand.name('other'), 'redis:8.0', ...lost);
-    const cli = (name: string, ...args: string[]) =>
-      hand.cli(name, '--no-auth-warning', '-a', 'secret', ...args);
-    await hand.until('it has a key', async () => (await cli('db', 'SET', 'order', '1')) === 'OK');
-    await hand.discover();
-    await putTogether(app, ['db', 'one', 'two'].map((name) => hand.name(name)).join());
-    expect(outcome(await repairAll('db'))).toMatchObject({ remaining: [], resolved: true });
-    expect([await cli('one', 'GET', 'order'), await cli('two', 'GET', 'order')]).toEqual(['1', '1']);
-  },
-  TIMEOUT_MS,
-);
+test('replicas of 127.0.0.1 on another network and without the password follow the master that they are named with', {
+  tags: ['release'],
+  timeout: TIMEOUT_MS,
+}, async () => {
+  await hand.network('other');
+  await hand.run('db', '--net', hand.name('net'), 'redis:8.0', 'redis-server', '--requirepass', 'secret');
+  const lost = ['redis-server', '--requirepass', 'secret', '--replicaof', '127.0.0.1', '6379'];
+  for (const name of ['one', 'two']) await hand.run(name, '--net', hand.name('other'), 'redis:8.0', ...lost);
+  const cli = (name: string, ...args: string[]) =>
+    hand.cli(name, '--no-auth-warning', '-a', 'secret', ...args);
+  await hand.until('it has a key', async () => (await cli('db', 'SET', 'order', '1')) === 'OK');
+  await hand.discover();
+  await putTogether(app, ['db', 'one', 'two'].map((name) => hand.name(name)).join());
+  expect(outcome(await repairAll('db'))).toMatchObject({ remaining: [], resolved: true });
+  expect([await cli('one', 'GET', 'order'), await cli('two', 'GET', 'order')]).toEqual(['1', '1']);
+});

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { startNodes } from '../../../src/operations/lifecycle';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 /** The window dies while a node's container is made anew: its data is still there, and the repair can be done again. */
 const fixture = new Fixture();
@@ -36,7 +37,7 @@ function master(): NodeSnapshot {
 const containers = async () =>
   (await docker('ps', '-a', '--format', '{{.Names}} {{.State}}', '--filter', `name=${names[0]}`)).split('\n');
 
-test.each([0, 250, 600])(
+testRows([forRelease([0]), [250], forRelease([600])])(
   'killed %i ms after the old container was set aside',
   async (ms) => {
     const child = spawn(process.execPath, ['--import', 'tsx', PROGRAM, id, master().id], {

@@ -12,7 +12,9 @@ import { work } from '../../fixtures/fixture';
 import { UserProject } from '../../fixtures/user-project';
 import { runPrinted } from './run-printed';
 
-test('the commands for a second master work as printed, with a user, a password, client certificates and only valkey-cli', async () => {
+test('the commands for a second master work as printed, with a user, a password, client certificates and only valkey-cli', {
+  tags: ['release'],
+}, async () => {
   const project = await UserProject.create();
   const password = 'never$in-sight';
   const authority = newAuthority({ id: '12345678', name: 'theirs' }, Date.now());

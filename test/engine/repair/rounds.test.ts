@@ -1,3 +1,4 @@
+// @module-tag release
 import { afterAll, expect, test } from 'vitest';
 import { observedRole } from '../../../src/domain/topology';
 import { succeed } from '../../fixtures/command-line';

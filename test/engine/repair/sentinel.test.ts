@@ -71,7 +71,10 @@ test('a sentinel that watches something else is told whom to watch, with its pas
   expect(view(lost)?.otherSentinels).toHaveLength(2);
 }, 90_000);
 
-test('a sentinel that has been told to forget, and no more, is found: the repair goes on', async () => {
+test('a sentinel that has been told to forget, and no more, is found: the repair goes on', {
+  tags: ['release'],
+  timeout: 90_000,
+}, async () => {
   const [lost] = nodes('sentinel');
   if (!lost) throw new Error('a sentinel');
   await fixture.run(lost, 'SENTINEL', 'REMOVE', name);
@@ -87,9 +90,12 @@ test('a sentinel that has been told to forget, and no more, is found: the repair
   await repairer.repair(id, await found('idle-sentinel'));
   expect(await repairer.rules(id)).toEqual([]);
   expect(view(lost)?.otherSentinels).toHaveLength(2);
-}, 90_000);
+});
 
-test('sentinels are reset one after another, each knowing all again before the next', async () => {
+test('sentinels are reset one after another, each knowing all again before the next', {
+  tags: ['release'],
+  timeout: 150_000,
+}, async () => {
   const began = Date.now();
   const sentinels = sentinelIds().slice(0, 2);
   await repairer.repair(id, { kind: 'resetSentinels', sentinels, masterName: name });
@@ -98,9 +104,12 @@ test('sentinels are reset one after another, each knowing all again before the n
     expect(view(s)?.replicas).toHaveLength(2);
     expect(view(s)?.otherSentinels).toHaveLength(2);
   }
-}, 150_000);
+});
 
-test('while there are two masters, sentinels are left alone', async () => {
+test('while there are two masters, sentinels are left alone', {
+  tags: ['release'],
+  timeout: 30_000,
+}, async () => {
   const replica = one('replica');
   const { container, port } = one('master');
   await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
@@ -121,7 +130,7 @@ test('while there are two masters, sentinels are left alone', async () => {
           answer.kind !== 'data' || answer.replication.role === 'master' || answer.replication.link === 'up',
       ) && nodes('replica').length === 2,
   );
-}, 30_000);
+});
 
 test('a replica of a replica, a writable one and one that may never be master are put right', async () => {
   const [first, second] = nodes('replica');
@@ -149,7 +158,7 @@ test('a replica that lost its master’s password gets it back, and it is nowher
   expect(await setting(replica, 'masterauth')).toBe(PASSWORD);
 });
 
-test('persistence is turned on and written down', async () => {
+test('persistence is turned on and written down', { tags: ['release'] }, async () => {
   const master = one('master');
   await fixture.run(master, 'CONFIG', 'SET', 'appendonly', 'no');
   await repairer.repair(id, { kind: 'enablePersistence', nodes: [master.id] });

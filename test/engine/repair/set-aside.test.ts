@@ -87,7 +87,7 @@ test('until the new container has the data, the name of the master starts the ol
   await repairIt();
 });
 
-test('a container that was set aside is named, and gets its name back', async () => {
+test('a container that was set aside is named, and gets its name back', { tags: ['release'] }, async () => {
   const rename = containers.renameContainer;
   vi.spyOn(containers, 'renameContainer').mockImplementationOnce(rename).mockImplementationOnce(dies);
   await interruptedRepair();
@@ -114,7 +114,9 @@ test('an empty master makes way for the container that has its data', async () =
   await repairIt();
 });
 
-test('a master that has new keys stays, and the advice saves the data of the old container', async () => {
+test('a master that has new keys stays, and the advice saves the data of the old container', {
+  tags: ['release'],
+}, async () => {
   const aside = await emptyInItsPlace();
   await hand.cli('a', 'SET', 'new', 'v');
   const { remedy, commands = [] } = await finding();

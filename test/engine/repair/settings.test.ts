@@ -82,7 +82,7 @@ test('repeated full synchronizations end with larger output buffers', async () =
 }, 120_000);
 
 test('a replica that is in no network of its master joins it, without being restarted', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
   timeout: 120_000,
 }, async () => {
   const { networkName = '', name } = containerOf(two);

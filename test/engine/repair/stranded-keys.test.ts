@@ -84,6 +84,7 @@ onEveryServer('redis:8.6', (image) => {
 
   test(
     'keys that are written, expire, are evicted and move to other masters are not stranded',
+    { tags: ['release'], timeout: 120_000 },
     () =>
       onCluster(image, { replicasPerMaster: 0 }, async (t) => {
         const [source, target] = [master(t, 0), master(t, 1)];
@@ -116,7 +117,6 @@ onEveryServer('redis:8.6', (image) => {
         await Promise.all([moved, writing(), ...masters(t).map(asking)]);
         expect([...kinds].filter((kind) => kind !== 'moving')).toEqual(['none']);
       }),
-    120_000,
   );
 
   test(
@@ -164,6 +164,7 @@ onEveryServer('redis:8.6', (image) => {
 
 test(
   'a key that a client has written anew keeps both values, and does not hold up the other keys',
+  { tags: ['release'], timeout: 60_000 },
   () =>
     onCluster('redis:8.0', { replicasPerMaster: 0 }, async (t) => {
       const [owner, holder, third] = [master(t, 0), master(t, 1), master(t, 2)];
@@ -186,11 +187,11 @@ test(
       ]);
       expect(await fixture.run(holder, 'DBSIZE')).toBe(contested.length);
     }),
-  60_000,
 );
 
 test(
   'keys in numbered databases are stranded only in foreign slots, and return to their database',
+  { tags: ['release'], timeout: 60_000 },
   () =>
     onCluster(
       'valkey/valkey:9.1',
@@ -216,11 +217,11 @@ test(
         expect([await inDatabase(holder, ['DBSIZE']), await fixture.run(owner, 'DBSIZE')]).toEqual([0, 0]);
       },
     ),
-  60_000,
 );
 
 test(
   'status says that it has not checked a master on which it may not count keys',
+  { tags: ['release'], timeout: 60_000 },
   () =>
     onCluster('redis:8.0', { replicasPerMaster: 0 }, async (t) => {
       const closed = master(t, 0);
@@ -229,32 +230,35 @@ test(
       const { notChecked } = JSON.parse(await succeed('status', t.name, '--json'));
       expect(notChecked).toMatchObject([{ input: 'keys', nodeIds: [closed.id], rules: ['stranded-keys'] }]);
     }),
-  60_000,
 );
 
-test('a watched cluster is not counted slot by slot during a move, but as soon as its slots are closed', () =>
-  onCluster('redis:8.0', { replicasPerMaster: 0 }, async (t) => {
-    const [owner, holder] = [master(t, 0), master(t, 1)];
-    const counts = async () =>
-      Number(
-        /countkeysinslot:calls=(\d+)/.exec(String(await fixture.run(holder, 'INFO', 'commandstats')))?.[1],
-      );
-    const open = (slot: number) =>
-      fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', selfPeer(owner)?.id ?? '');
-    const found = () => repairer.diagnostics.of(t.id).map(({ rule }) => rule);
-    await fillSlot(fixture, holder, 6000, 50);
-    await open(0);
-    await repairer.rules(t.id);
-    const before = await counts();
-    fixture.monitor.attention(t.id, t.id);
-    await open(1);
-    // Each round counts the keys of the open slots.
-    await expect.poll(counts, { timeout: 20_000 }).toBeGreaterThan(before);
-    await sleep(1000);
-    expect((await counts()) - before).toBeLessThan(100);
+test(
+  'a watched cluster is not counted slot by slot during a move, but as soon as its slots are closed',
+  { tags: ['release'] },
+  () =>
+    onCluster('redis:8.0', { replicasPerMaster: 0 }, async (t) => {
+      const [owner, holder] = [master(t, 0), master(t, 1)];
+      const counts = async () =>
+        Number(
+          /countkeysinslot:calls=(\d+)/.exec(String(await fixture.run(holder, 'INFO', 'commandstats')))?.[1],
+        );
+      const open = (slot: number) =>
+        fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', selfPeer(owner)?.id ?? '');
+      const found = () => repairer.diagnostics.of(t.id).map(({ rule }) => rule);
+      await fillSlot(fixture, holder, 6000, 50);
+      await open(0);
+      await repairer.rules(t.id);
+      const before = await counts();
+      fixture.monitor.attention(t.id, t.id);
+      await open(1);
+      // Each round counts the keys of the open slots.
+      await expect.poll(counts, { timeout: 20_000 }).toBeGreaterThan(before);
+      await sleep(1000);
+      expect((await counts()) - before).toBeLessThan(100);
 
-    await plant(fixture, keySlot(FIRST), owner, holder, `${FIRST}1`, 'one');
-    for (const slot of ['0', '1']) await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
-    await expect.poll(found, { timeout: 30_000 }).toContain('stranded-keys');
-    fixture.monitor.attention(t.id, undefined);
-  }));
+      await plant(fixture, keySlot(FIRST), owner, holder, `${FIRST}1`, 'one');
+      for (const slot of ['0', '1']) await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
+      await expect.poll(found, { timeout: 30_000 }).toContain('stranded-keys');
+      fixture.monitor.attention(t.id, undefined);
+    }),
+);

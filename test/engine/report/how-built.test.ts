@@ -66,9 +66,9 @@ const layoutOf = (topology: TopologySnapshot): unknown[] =>
 testRows<[Shape, string, Partial<Spec>]>([
   ['replication', 'redis:7.0', { auth: 'none' }],
   forRelease(['replication', 'valkey/valkey:8.1', { auth: 'password' }]),
-  ['sentinel', 'redis:7.0', { auth: 'none', clients: 'host' }],
+  forRelease(['sentinel', 'redis:7.0', { auth: 'none', clients: 'host' }]),
   forRelease(['sentinel', 'redis:8.0', { auth: 'password', masterName: 'mymaster' }]),
-  ['sentinel', 'valkey/valkey:9.1', { auth: 'users', tls: true }],
+  forRelease(['sentinel', 'valkey/valkey:9.1', { auth: 'users', tls: true }]),
   forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'none' }]),
   ['cluster', 'redis:8.6', { auth: 'password' }],
 ])(
@@ -110,7 +110,7 @@ testRows<[Shape, string, Partial<Spec>]>([
   240_000,
 );
 
-test('a timeout with two masters names the check as failed', async () => {
+test('a timeout with two masters names the check as failed', { tags: ['release'] }, async () => {
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   await fixture.run(
     node(topology, (n) => n.intended === 'replica'),

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { afterAll, expect, vi } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import type { Application } from '../../../src/app/application';
 import { listTool, readTool } from '../../../src/app/tools/reading';
 import { exec } from '../../../src/docker/exec';
@@ -19,7 +19,6 @@ import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-n
 import { PageFeed } from '../../../src/ui/panel/page-feed';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';
-import { forRelease, testRows } from '../../fixtures/variants';
 import { documents, givenAway, processes, toldByEngine } from './emitted';
 import { secretsOf } from './secrets-of';
 
@@ -105,53 +104,65 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
 
 const with32 = () => randomBytes(24).toString('base64url');
 
-testRows<[Shape, string, Partial<Spec>, string | undefined]>([
-  ['replication', 'redis:7.0', { auth: 'password' }, with32()],
-  ['sentinel', 'redis:8.0', { auth: 'users', tls: true }, undefined],
-  forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }, undefined]),
+async function expectNoSecretEmitted(
+  shape: Shape,
+  image: string,
+  guards: Partial<Spec>,
+  password?: string,
+): Promise<void> {
+  const steps = work();
+  const begun = logged.length;
+  const spec = await fixture.spec(shape, image, guards);
+  const { id } = await fixture.create(spec, {
+    operation: steps,
+    ...(password !== undefined && { password }),
+  });
+  const page = watched(id);
+  const running = processes();
+  await live(id, shape, steps);
+  const topology = (await fixture.monitor.askAll(id)) ?? fixture.get(id);
+  const secrets = await secretsOf(fixture, topology);
+  const { signal } = new AbortController();
+  const leave = async () => 'leave' as const;
+  const haystack: Record<string, readonly string[]> = {
+    engine: await toldByEngine(fixture, id),
+    processes: [...running, ...processes()],
+    documents: await documents(fixture, topology),
+    tools: [
+      await listTool.act(context, {}, { signal, step() {} }, leave),
+      await readTool.act(context, { topology: spec.name }, { signal, step() {} }, leave),
+    ],
+    given: await givenAway(fixture, topology),
+    activity: page.end(),
+    page: page.messages,
+    log: [...logged.slice(begun), ...steps.steps],
+  };
+  const found = (words: readonly string[]) => words.filter((word) => secrets.some((s) => word.includes(s)));
+  const marks = [spec.name, id, String(spec.firstPort)];
+  for (const [kind, words] of Object.entries(haystack)) {
+    // Each kind tells of this topology, so the search was in the right place.
+    const named = words.some((word) => marks.some((mark) => word.includes(mark)));
+    expect(named, `${kind} says nothing of ${spec.name}`).toBe(true);
+    expect(found(words).map((word) => `${kind}: ${word.slice(0, 300)}`)).toEqual([]);
+  }
+  await assertOwnFiles(id);
+  await assertDetectsLeak(id, secrets, found);
+  await removeTopology(fixture.monitor, id, work());
+}
+
+test(
+  'no password of a replication topology is anywhere in what we emit in its life',
+  { tags: ['core'] },
+  () => expectNoSecretEmitted('replication', 'redis:7.0', { auth: 'password', replicas: 1 }, with32()),
+);
+
+test.each<[Shape, string]>([
+  ['sentinel', 'redis:8.0'],
+  ['cluster', 'valkey/valkey:9.1'],
 ])(
-  'no secret of a %s topology of %s with %o is anywhere in what we emit in its life',
-  async (shape, image, guards, password) => {
-    const steps = work();
-    const begun = logged.length;
-    const spec = await fixture.spec(shape, image, guards);
-    const { id } = await fixture.create(spec, {
-      operation: steps,
-      ...(password !== undefined && { password }),
-    });
-    const page = watched(id);
-    const running = processes();
-    await live(id, shape, steps);
-    const topology = (await fixture.monitor.askAll(id)) ?? fixture.get(id);
-    const secrets = await secretsOf(fixture, topology);
-    const { signal } = new AbortController();
-    const leave = async () => 'leave' as const;
-    const haystack: Record<string, readonly string[]> = {
-      engine: await toldByEngine(fixture, id),
-      processes: [...running, ...processes()],
-      documents: await documents(fixture, topology),
-      tools: [
-        await listTool.act(context, {}, { signal, step() {} }, leave),
-        await readTool.act(context, { topology: spec.name }, { signal, step() {} }, leave),
-      ],
-      given: await givenAway(fixture, topology),
-      activity: page.end(),
-      page: page.messages,
-      log: [...logged.slice(begun), ...steps.steps],
-    };
-    const found = (words: readonly string[]) => words.filter((word) => secrets.some((s) => word.includes(s)));
-    const marks = [spec.name, id, String(spec.firstPort)];
-    for (const [kind, words] of Object.entries(haystack)) {
-      // Each kind tells of this topology, so the search was in the right place.
-      const named = words.some((word) => marks.some((mark) => word.includes(mark)));
-      expect(named, `${kind} says nothing of ${spec.name}`).toBe(true);
-      expect(found(words).map((word) => `${kind}: ${word.slice(0, 300)}`)).toEqual([]);
-    }
-    await assertOwnFiles(id);
-    await assertDetectsLeak(id, secrets, found);
-    await removeTopology(fixture.monitor, id, work());
-  },
-  180_000,
+  'no secret of a %s topology of %s with users and TLS is anywhere in what we emit in its life',
+  { tags: ['release'] },
+  (shape, image) => expectNoSecretEmitted(shape, image, { auth: 'users', tls: true }),
 );
 
 /** The files that hold secrets are their server's alone. */

@@ -98,7 +98,9 @@ test('a drill and an operation are in other windows too, once, also after their 
   expect(entriesIn(third, topology).filter(({ drill }) => drill)).toEqual([drilled]);
 });
 
-test('while nothing happens, windows that poll and read each other’s entries write nothing', async () => {
+test('while nothing happens, windows that poll and read each other’s entries write nothing', {
+  tags: ['release'],
+}, async () => {
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const first = await openWindow(topology.id);
   say(first, topology, text('the only entry'));
@@ -115,7 +117,7 @@ test('while nothing happens, windows that poll and read each other’s entries w
   expect(await volumesOf(topology)).toEqual(volumes);
 });
 
-test('what happens while the engine is away is written when it is back', async () => {
+test('what happens while the engine is away is written when it is back', { tags: ['release'] }, async () => {
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const relay = new EngineRelay();
   await relay.listen();
@@ -131,7 +133,7 @@ test('what happens while the engine is away is written when it is back', async (
   await relay.close();
 });
 
-test('a failover that several windows have watched is one entry', async () => {
+test('a failover that several windows have watched is one entry', { tags: ['release'] }, async () => {
   // Sentinels ping once a second. With a limit of one second, one of them was seen to fail over a second time.
   const topology = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', quickFailover(3000)));
   const apps = [await openWindow(topology.id), await openWindow(topology.id)];

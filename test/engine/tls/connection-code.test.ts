@@ -1,18 +1,18 @@
-import { test } from 'vitest';
 import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../../src/domain/connection-code/connection-info';
 import type { Shape } from '../../../src/domain/spec';
 import { removeTopology } from '../../../src/operations/remove-topology';
 import { work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { clientFixture } from '../connection-code/client-fixture';
 import { AWKWARD, runCopiedCode } from '../connection-code/copied-code';
 
 const clients = clientFixture();
 const { fixture, scratch } = clients;
 
-test.each<[Shape, string]>([
+testRows<[Shape, string]>([
   ['replication', 'valkey/valkey:8.1'],
-  ['sentinel', 'redis:7.0'],
-  ['cluster', 'redis:8.0'],
+  forRelease(['sentinel', 'redis:7.0']),
+  forRelease(['cluster', 'redis:8.0']),
 ])(
   'code for a client on this machine works over TLS, and verifies whom it speaks to: %s on %s',
   async (shape, image) => {

@@ -112,6 +112,7 @@ onServers('valkey/valkey:9.1', (image) => {
   });
 
   test('replication becomes Sentinel; the master is killed, and all come back', {
+    tags: ['release'],
     timeout: 120_000,
   }, async () => {
     const spec = await fixture.spec('replication', image, { auth: 'password', tls: true });
@@ -176,11 +177,15 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   expect(shown).not.toContain(key.split('\n')[1]);
 }
 
-test.each(['sentinel', 'cluster'] as const)('users and TLS go together: %s', async (shape) => {
-  const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'users', tls: true }));
-  await demand(t.id);
-  await removeTopology(fixture.monitor, t.id, work());
-});
+test.each(['sentinel', 'cluster'] as const)(
+  'users and TLS go together: %s',
+  { tags: ['release'] },
+  async (shape) => {
+    const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'users', tls: true }));
+    await demand(t.id);
+    await removeTopology(fixture.monitor, t.id, work());
+  },
+);
 
 test('another window knows the authority without having made it; a topology without TLS is left as it is', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { tls: true }));
@@ -200,7 +205,7 @@ test('another window knows the authority without having made it; a topology with
 const WITHIN = { timeoutMs: 30_000 };
 
 test('an image whose server was built without TLS is refused before anything is made', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   const image = 't-without-tls:lab';
   // Such a build cannot be had here: in its place a program that says what one says at the first directive for TLS.

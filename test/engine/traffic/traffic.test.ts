@@ -115,7 +115,7 @@ describe('replication', () => {
   });
 
   test('the command removes its keys on Ctrl-C, and keeps them if asked to', {
-    tags: ['posix'],
+    tags: ['posix', 'release'],
   }, async () => {
     const sender = await startElsewhere('--rate', '50', '--hot-key');
     await expect.poll(shownTraffic, WAIT).toEqual({ rate: 50, hotKey: true });
@@ -133,7 +133,9 @@ describe('replication', () => {
     expect(await keys()).toEqual([]);
   });
 
-  test('a process that stood still during the removal brings no key back', { tags: ['posix'] }, async () => {
+  test('a process that stood still during the removal brings no key back', {
+    tags: ['posix', 'release'],
+  }, async () => {
     const sender = await startElsewhere('--rate', '2000');
     sender.child.kill('SIGSTOP');
     await removeTraffic(app, topology());
@@ -142,7 +144,7 @@ describe('replication', () => {
     expect(await keys()).toEqual([]);
   });
 
-  test('new traffic takes over from that of another process', async () => {
+  test('new traffic takes over from that of another process', { tags: ['release'] }, async () => {
     const sender = await startElsewhere();
     const running = await begin();
     expect(await resultOf(sender)).toMatchObject({ reason: 'replaced', removedKeys: 0 });
@@ -165,7 +167,9 @@ describe('replication', () => {
     expect(await resultOf(sender)).toMatchObject({ reason: 'restore' });
   });
 
-  test('traffic leaves a cache that fills up before any key is evicted, and does not start again', async () => {
+  test('traffic leaves a cache that fills up before any key is evicted, and does not start again', {
+    tags: ['release'],
+  }, async () => {
     const memory = async () => readMemory(await fixture.monitor.connectionTo(master().id));
     const limit = 16 * 2 ** 20;
     await fixture.run(
@@ -191,10 +195,15 @@ describe('replication', () => {
 describe('Sentinel with TLS and users', () => {
   useTopology('sentinel', 'valkey/valkey:9.1', { tls: true, auth: 'users' });
 
-  test('unused, it has no clients and no commands, although two windows poll it', expectUnused);
+  test(
+    'unused, it has no clients and no commands, although two windows poll it',
+    { tags: ['release'] },
+    expectUnused,
+  );
 
   test.each([['SET k v'], ['PUBLISH news hello'], ['PING']])(
     'a client that sends %s is counted once',
+    { tags: ['release'] },
     async (line) => {
       const client = ownConnection(fixture.monitor, master(), 'shop');
       onTestFinished(() => client.close());
@@ -219,7 +228,7 @@ describe('Sentinel with TLS and users', () => {
     },
   );
 
-  test('traffic goes on after a failover, and ends with the topology', async () => {
+  test('traffic goes on after a failover, and ends with the topology', { tags: ['release'] }, async () => {
     const running = await begin();
     const former = master().id;
     await proposeFailover(app, topology(), undefined).run(work());
@@ -242,9 +251,13 @@ describe('cluster', () => {
   const hotMaster = () => node(topology(), (one) => one.id === slotOwners(topology()).owner[slot]);
   const otherMaster = () => node(topology(), (one) => isMaster(one) && one.id !== hotMaster().id);
 
-  test('unused, it has no clients and no commands, although two windows poll it', expectUnused);
+  test(
+    'unused, it has no clients and no commands, although two windows poll it',
+    { tags: ['release'] },
+    expectUnused,
+  );
 
-  test('through tunnels alone, traffic follows a reshard and a failover', async () => {
+  test('through tunnels alone, traffic follows a reshard and a failover', { tags: ['release'] }, async () => {
     const targetTo = fixture.monitor.targetTo.bind(fixture.monitor);
     const routes = vi.spyOn(fixture.monitor, 'targetTo').mockImplementation((nodeId) => {
       const target = targetTo(nodeId);
@@ -278,7 +291,7 @@ describe('cluster', () => {
       .toMatch(/cmdstat_set:calls=\d{3}/);
   });
 
-  test('keys are written and removed in a slot that is being migrated', async () => {
+  test('keys are written and removed in a slot that is being migrated', { tags: ['release'] }, async () => {
     const [from, to] = [hotMaster(), otherMaster()];
     await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', selfPeer(from)?.id ?? '');
     await fixture.run(from, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', selfPeer(to)?.id ?? '');
@@ -289,7 +302,9 @@ describe('cluster', () => {
     expect(await imported()).toEqual([]);
   });
 
-  test('a removal that a master refuses still stops the traffic, and can be repeated', async () => {
+  test('a removal that a master refuses still stops the traffic, and can be repeated', {
+    tags: ['release'],
+  }, async () => {
     const sender = await startElsewhere();
     const senderShard = slotOwners(topology()).owner[keySlot(SENDER_KEY)];
     const refusing = node(topology(), (one) => isMaster(one) && one.id !== senderShard);
@@ -302,7 +317,9 @@ describe('cluster', () => {
   });
 });
 
-test('a server that was created elsewhere is written to only with --yes', { tags: ['docker'] }, async () => {
+test('a server that was created elsewhere is written to only with --yes', {
+  tags: ['docker', 'release'],
+}, async () => {
   const hand = new ByHand();
   onTestFinished(() => hand.dispose());
   await hand.run('server', 'redis:8.0');

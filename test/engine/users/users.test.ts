@@ -142,7 +142,9 @@ onServers('valkey/valkey:8.1', (image) => {
     await removeTopology(fixture.monitor, id, work());
   });
 
-  test('cluster: slots move both ways that there are, masters are handed over, a replica is added, all restart', async () => {
+  test('cluster: slots move both ways that there are, masters are handed over, a replica is added, all restart', {
+    tags: ['release'],
+  }, async () => {
     const { id } = await fixture.create(await fixture.spec('cluster', image, { auth: 'users' }));
     const t = fixture.get(id);
     const app = await login(id, 'app');
@@ -177,7 +179,7 @@ onServers('valkey/valkey:8.1', (image) => {
   });
 });
 
-testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
+testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])])(
   '%s: a replication group gets sentinels, another window reads the passwords back, redis-cli comes in as admin',
   async (image) => {
     const { id } = await fixture.create(await fixture.spec('replication', image, { auth: 'users' }));

@@ -4,6 +4,7 @@ import { startTopology } from '../../../../src/cli/library';
 import type { ProgramResult } from '../../../../src/cli/library-types';
 import { cli } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
+import { forRelease, testRows } from '../../../fixtures/variants';
 import { freePort } from '../../../lab/free-port';
 import { dataClient } from '../own-log';
 import { type Habit, habitCommand, type Language, NO_JOB, OwnLog, startHabit } from './habits';
@@ -138,20 +139,20 @@ export async function expectToPass(
 
 /** Declares the tests of one language. */
 export function testHabits(language: Language): void {
-  test.each([
+  testRows<[keyof typeof SHAPES, 'freeze' | 'kill']>([
     ['sentinel', 'freeze'],
-    ['sentinel', 'kill'],
-    ['cluster', 'kill'],
-  ] as const)('%s, %s: the verdict on each habit agrees with its log', (shape, fault) =>
+    forRelease(['sentinel', 'kill']),
+    forRelease(['cluster', 'kill']),
+  ])('%s, %s: the verdict on each habit agrees with its log', (shape, fault) =>
     expectHabits(language, shape, fault),
   );
 
-  test('run waits for a program that needs 10 s to start', async () => {
+  test('run waits for a program that needs 10 s to start', { tags: ['release'] }, async () => {
     const words = [...(await habitCommand(language)), 'shop', 'slow-start'];
     await expectToPass(`${language}, run, slow-start`, 'slow-start', [], words);
   });
 
-  test('run sends a web server its requests', async () => {
+  test('run sends a web server its requests', { tags: ['release'] }, async () => {
     const [[interpreter, file], port] = await Promise.all([habitCommand(language), freePort()]);
     const words =
       language === 'PHP' ? ['-q', '-S', `127.0.0.1:${port}`, file] : [file, 'shop', 'web', `${port}`];

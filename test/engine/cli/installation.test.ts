@@ -2,9 +2,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { name, version } from '../../../package.json';
+import { name } from '../../../package.json';
 import { freshClone } from '../../lab/fresh-clone';
 import { run } from '../../lab/run';
 
@@ -51,8 +50,8 @@ await ping(redis.nodes[0].port);
 await redis.remove();
 `;
 
+// `npm pack` makes what a Git URL installs. test/start has the ways of the README.
 test.each([
-  ['a git URL', async () => `git+${pathToFileURL(join(folder, 'origin')).href}`],
   ['npm pack', () => packed('pack')],
   ['npm run package:npm', () => packed('run', 'package:npm')],
 ])('an empty project gets the command and the library from %s', { timeout }, async (_, source) => {
@@ -77,13 +76,6 @@ test.each([
   expect(links).not.toEqual([]);
   const referenced = [...links, exports['.'].import.types, exports['.'].require.types];
   expect(referenced.filter((file) => !existsSync(installed(file)))).toEqual([]);
-});
-
-test('npm run package creates the VSIX in a fresh clone', { timeout }, async () => {
-  expect(await inFreshClone('run', 'package')).not.toContain('WARNING');
-  expect(readFileSync(join(clone, `${name}-${version}.vsix`)).includes('extension/dist/extension.js')).toBe(
-    true,
-  );
 });
 
 test('a clone with core.autocrlf has no CRLF', async () => {

@@ -1,28 +1,14 @@
 // Clients that only the long tests need, so they are not among the project's dependencies.
-import { existsSync, globSync, mkdirSync, renameSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { cachedFolder } from '../../lab/cached-folder';
 import { installPackages } from '../../lab/debian';
 import { programOf } from '../../lab/engines/program';
 import { aptRoot } from '../../lab/images/apt-root';
 import { packageFile } from '../../lab/images/packages';
-import { withLock } from '../../lab/lock';
-import { cacheDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { timedSay } from '../../lab/say';
 import { condaPython } from './current-redis-py';
-
-/** Fills a folder of the cache, unless that was done before. @returns its path */
-async function cachedFolder(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
-  const folder = join(cacheDir, name);
-  await withLock(name, async () => {
-    if (existsSync(folder)) return;
-    const partial = `${folder}.partial`;
-    mkdirSync(partial, { recursive: true });
-    await fill(partial);
-    renameSync(partial, folder);
-  });
-  return folder;
-}
 
 /** @returns the PHP that has phpredis @throws Unavailable */
 export async function phpWithRedis(): Promise<string> {

@@ -1,6 +1,7 @@
 import { globSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readText, root, sourceFiles } from '../../fixtures/offline/project-files';
+import { commandsOf } from '../../start/readme';
 
 /** A package runner without `--no-install`, also in JSON or Python, or an installation by name. */
 const DOWNLOADS =
@@ -19,4 +20,13 @@ test('no page or message has a command that could download a stranger’s packag
   const pages = globSync(['*.md', '*.json', '{docs,.github}/**/*.{md,js,json,yml}'], { cwd: root });
   const files = [...pages, ...sourceFiles('src', 'webview-ui')];
   expect(files.filter((file) => DOWNLOADS.test(readText(file)))).toEqual([]);
+});
+
+test('every page installs with the commands of the README, which test/start runs', () => {
+  const blocks = commandsOf('Install');
+  expect(commandsOf('安装', 'docs/README.zh-cn.md')).toEqual(blocks);
+  const [, fromFile = [], fromGit] = blocks;
+  expect(commandsOf('Install from a Git URL', 'docs/ci.md')).toEqual([fromGit]);
+  for (const page of ['docs/ci.md', 'docs/tutorial.md'])
+    expect(readText(page).match(/^npm install --save-dev .*$/m)?.[0], page).toBe(fromFile.join());
 });

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { posix } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { Uri, window } from 'vscode';
 import { Cancelled } from '../../../src/domain/failure';
@@ -11,7 +11,7 @@ import { contextWith } from './context';
 test('without a folder in the editor, a file is proposed in the user’s own', async () => {
   proposed.length = 0;
   await expect(saveAsFile(contextWith(), ['t'])).rejects.toBeInstanceOf(Cancelled);
-  expect(proposed).toEqual([join(homedir(), 't.redis-topology.json')]);
+  expect(proposed).toEqual([posix.join(homedir(), 't.redis-topology.json')]);
 });
 
 test('a topology whose last replica was removed is saved as a file that can recreate it', async () => {

@@ -1,4 +1,4 @@
-// @module-tag posix
+// @module-tag linux
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';

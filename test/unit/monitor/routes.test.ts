@@ -10,7 +10,7 @@ const published = { host: '127.0.0.1', port: 7000 };
 const at = (host: string): Target => ({ key: 'k', name: 'n', published, address: { host, port: 6379 } });
 const stream = () => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 
-test('a container’s address is dialled only from within its network', () => {
+test('a container’s address is dialled only from within its network', { tags: ['linux'] }, () => {
   expect(directRoutes(at('127.9.9.9')).map(({ route }) => route)).toEqual(['address', 'published']);
   expect(directRoutes(at('203.0.113.9')).map(({ route }) => route)).toEqual(['published']);
 });

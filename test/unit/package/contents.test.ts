@@ -11,7 +11,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
 import type { Metafile } from 'esbuild';
@@ -72,7 +72,8 @@ test('the VSIX holds what is needed and nothing else', () => {
 }, 60_000);
 
 test('the notices name every package that is in a bundle, with its license, and no other', () => {
-  const read = (file: string) => readFileSync(join(root, file), 'utf8');
+  // The path of a package is absolute if the temporary folder is on another drive.
+  const read = (file: string) => readFileSync(resolve(root, file), 'utf8');
   const metafiles = JSON.parse(read('dist/metafiles.json')) as Metafile[];
   const outputs = metafiles.flatMap((one) => Object.entries(one.outputs));
   // Parts are built in two passes, the first of them in a folder of its own.

@@ -1,4 +1,5 @@
 import { findProgram } from './debian';
+import { hasDebianMirror } from './images/apt-root';
 import { buildImage, recipe, recipeLabel } from './images/build';
 import { buildBusybox } from './images/not-redis';
 import { releases } from './images/releases';
@@ -79,6 +80,7 @@ async function labelsOf(tag: string): Promise<Readonly<Record<string, string>> |
   return (JSON.parse(stdout) as { Labels?: Record<string, string> | null }).Labels ?? {};
 }
 
+/** @returns false if a substitute is to be built */
 async function pull(tag: string, say: Say): Promise<boolean> {
   if (registryIsUnreachable) return false;
   say(`pulling ${tag}`);
@@ -88,5 +90,10 @@ async function pull(tag: string, say: Say): Promise<boolean> {
   const why = pulled.trouble ?? pulled.stderr.trim().split('\n').at(-1) ?? '';
   say(`${tag} cannot be pulled: ${why}`);
   registryIsUnreachable = !/manifest unknown|not found|access denied|unauthorized/i.test(why);
+  // Elsewhere, as in CI, a substitute would be taken for the official image.
+  if (!(await hasDebianMirror()))
+    throw new Error(
+      `${tag} could not be pulled, and only Debian builds a substitute. Check the engine's network and login. (${why})`,
+    );
   return false;
 }

@@ -2,13 +2,13 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { firewallThatWorks } from '../dockerd';
-import { aptRoot, hasDebianMirror } from '../images/apt-root';
+import { aptRoot } from '../images/apt-root';
 import { packageFile } from '../images/packages';
 import { withLock } from '../lock';
 import { run, tryRun } from '../run';
 import { recordUndo, uniqueName } from '../run-record';
 import type { Say } from '../say';
-import { requireRoot, Unavailable } from '../unavailable';
+import { requireRoot } from '../unavailable';
 import { answersAt, removeContainers } from './docker-at';
 import { programOf } from './program';
 import { removeFolder } from './remove-folder';
@@ -31,7 +31,6 @@ export interface CurrentDocker {
  */
 export async function startCurrentDocker(say: Say): Promise<CurrentDocker> {
   requireRoot();
-  if (!(await hasDebianMirror())) throw new Unavailable('Debian');
   // The runc of Debian unstable needs a newer glibc than the other programs do.
   await programOf('runc', ['runc']);
   const ip = await programOf('ip', ['iproute2']);

@@ -1,11 +1,15 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findProgram } from '../debian';
+import { findProgram, installPackages } from '../debian';
 import { cacheDir } from '../paths';
 import { run } from '../run';
+import { timedSay } from '../say';
 import type { Release } from './releases';
 
 const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
+
+/** For relatives of Debian, such as Ubuntu, whose own mirrors have other packages. */
+const DEBIAN = 'http://deb.debian.org/debian';
 
 /** The newest Redis is in experimental, from which apt installs nothing by default. */
 const preferences = `Package: redis*
@@ -22,8 +26,13 @@ export interface AptRoot {
   refresh(): Promise<void>;
 }
 
-/** A private apt setup for one Debian suite, using the machine's mirror. Needs no root privileges. */
+/**
+ * A private apt setup for one Debian suite, using the machine's mirror if it has one. Needs root only to install
+ * Debian's keys on another system.
+ * @throws Unavailable
+ */
 export async function aptRoot(suite: Release['suite']): Promise<AptRoot> {
+  if (!existsSync(keyring)) await installPackages(['debian-archive-keyring'], timedSay());
   const root = join(cacheDir, 'images', suite);
   for (const folder of ['lists/partial', 'archives/partial', 'etc/preferences.d', 'etc/none.d', 'debs']) {
     mkdirSync(join(root, folder), { recursive: true });
@@ -58,11 +67,7 @@ export const hasDebianMirror = async (): Promise<boolean> => (await mirrors()).s
 
 async function sources(suite: Release['suite']): Promise<string> {
   const uris = await mirrors();
-  const main = uris.find(isDebian);
-  if (!main)
-    throw new Error(
-      "an image could not be pulled, and only Debian can build it instead; check the engine's network and login",
-    );
+  const main = uris.find(isDebian) ?? DEBIAN;
   const security = uris.find((uri) => /\/debian-security\/?$/.test(uri)) ?? main.replace(/\/?$/, '-security');
   const more = suite === 'sid' ? `${main} experimental` : `${security} ${suite}-security`;
   return [`${main} ${suite}`, more].map((from) => `deb [signed-by=${keyring}] ${from} main\n`).join('');

@@ -15,16 +15,19 @@ import { runProgram } from '../../fixtures/client-programs';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, pollTopology, quickFailover, work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
+import { chosenImage } from '../../lab/chosen-image';
 
 /** Servers of an image whose entry point loads modules, as that of redis:8 does: CONFIG REWRITE names them once more. */
 const fixture = new Fixture();
 const hand = new ByHand();
 const repairer = new Repairer(fixture.monitor);
-const image = 'redis:8.0';
+const chosen = chosenImage() ?? '';
+/** LAB_IMAGE counts only if it is to have modules: those of Valkey, and of Redis before 8, load none. */
+const image = /^redis(:(?![67]\b)|$)/.test(chosen) ? chosen : 'redis:8.0';
 let cluster = '';
 
 beforeAll(async () => {
-  cluster = (await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }))).id;
+  cluster = (await fixture.create(await fixture.spec('cluster', image, { image, nodeTimeoutMs: 2000 }))).id;
 }, 90_000);
 
 afterAll(async () => {
@@ -71,7 +74,7 @@ test('a cluster starts again, whoever restarts it', async () => {
 });
 
 test('sentinels fail over, and both masters start again', { tags: ['release'] }, async () => {
-  const quick = { ...quickFailover(2000), replicas: 1 };
+  const quick = { ...quickFailover(2000), image, replicas: 1 };
   const { id } = await fixture.create(await fixture.spec('sentinel', image, quick));
   const [old] = dataNodes(fixture.get(id));
   if (!old) throw new Error('no master');
@@ -214,7 +217,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
 });
 
 test('exported servers start again', { tags: ['docker', 'release'] }, async () => {
-  const { id } = await fixture.create(await fixture.spec('replication', image, { replicas: 1 }));
+  const { id } = await fixture.create(await fixture.spec('replication', image, { image, replicas: 1 }));
   const blueprint = await blueprintNow(fixture.monitor, id, work().signal);
   await removeTopology(fixture.monitor, id, work());
   const [{ name = '', port = 0 } = {}] = blueprint.nodes;

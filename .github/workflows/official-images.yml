@@ -29,12 +29,12 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      - name: Install the clients that run the connection code
-        run: sudo apt-get update && sudo apt-get install --yes redis-tools python3-redis
-      - run: npm test -- engine
+      - name: Install the programs that the tests cannot install without root
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends redis-tools python3-redis
+      - run: npm test -- engine --on docker --strict --may-lack "needs root"
         env:
           LAB_IMAGE: ${{ matrix.image }}
-      - if: failure()
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: test-results-${{ strategy.job-index }}

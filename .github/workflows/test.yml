@@ -1,3 +1,5 @@
+# With --strict, a test that did not run is a failure. Each --may-lack names what a job lacks on purpose.
+# test-results has the output of each tier, screenshots, and the product's debug logs of failed tests.
 name: Test
 
 on:
@@ -5,7 +7,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 3 * * 1"
+    - cron: "17 3 * * *"
   workflow_dispatch:
   workflow_call:
 
@@ -31,13 +33,36 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - name: Install the clients that run the connection code
-        run: sudo apt-get update && sudo apt-get install --yes redis-tools python3-redis
-      - run: npm test
-      - if: failure()
+      - name: Install the programs that the tests cannot install without root
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends redis-tools python3-redis
+      - run: npm test -- --strict --may-lack "needs root"
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: test-results-node-${{ matrix.node }}
+          path: test-results
+
+  # These runners cannot run Linux containers.
+  without-docker:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm test -- lint types unit page --strict
+        # PowerShell would drop the `--`.
+        shell: bash
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results-${{ matrix.os }}
           path: test-results
 
   merge:
@@ -46,7 +71,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6]
+        shard: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -55,22 +80,25 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
+      # Current Python clients come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
       # The built-in engine, and the installation of clients, need root.
-      - run: sudo env "PATH=$PATH" CI=true npm run test:merge -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: sudo env "PATH=$PATH" CI=true npm run test:merge -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
       - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: test-results-merge-${{ matrix.shard }}
           path: test-results
 
+  # Every night, on request, and for a release.
   release:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4]
+        shard: [1, 2, 3, 4, 5, 6]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -78,11 +106,9 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      # Podman, and Node for Windows, come from conda-forge.
+      # Current Python clients, Podman, and Node for Windows come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-      - name: Install Wine
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
-      - run: sudo env "PATH=$PATH" CI=true npm run test:release -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: sudo env "PATH=$PATH" CI=true npm run test:release -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -123,7 +123,9 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   expect(await savedVolumes(engine, topology.name)).toEqual([]);
 }, 300_000);
 
-test('a master accepts writes after its snapshot for a backup has failed, or the user learns that it does not', async () => {
+test('a master accepts writes after its snapshot for a backup has failed, or the user learns that it does not', {
+  tags: ['release'],
+}, async () => {
   const engine = await fixture.engine();
   const topology = await fixture.create(
     await fixture.spec('replication', 'redis:8.0', { persistence: 'rdb' }),
@@ -145,7 +147,9 @@ test('a master accepts writes after its snapshot for a backup has failed, or the
   expect(await put()).toBe('OK');
 });
 
-test('a backup can be deleted although a window died when it was about to read it', async () => {
+test('a backup can be deleted although a window died when it was about to read it', {
+  tags: ['release'],
+}, async () => {
   const engine = await fixture.engine();
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const backup = await createBackup(fixture.monitor, topology.id, `${topology.name} read`, work());

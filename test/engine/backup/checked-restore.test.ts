@@ -17,6 +17,7 @@ import { loadedModules } from '../../../src/operations/backup/modules';
 import { openTarget } from '../../../src/operations/backup/restore-target';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { Fixture, node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const IMAGE = 'redis:8.0';
 const fixture = new Fixture();
@@ -68,7 +69,7 @@ async function largeBackup(): Promise<Backup> {
   return backup;
 }
 
-test.each(['noeviction', 'volatile-lru'])(
+testRows([forRelease(['noeviction']), ['volatile-lru']])(
   '%s: data that does not fit is restored only if the loss is accepted',
   async (policy) => {
     const backup = await largeBackup();
@@ -119,7 +120,9 @@ test('keys and fields that expire during the restore are not missed', async () =
   expect(await restore(await backUp())).toMatch(/more had expired in the meantime$/);
 });
 
-test('a server without scripts and with other encodings passes the check', async () => {
+test('a server without scripts and with other encodings passes the check', {
+  tags: ['release'],
+}, async () => {
   for (const line of ['HSET hash a 1 b 2', 'ZADD scores 0.1 a', `XADD stream * a ${'x'.repeat(99)}`])
     await run(line);
   const backup = await backUp();
@@ -133,7 +136,7 @@ test('a server without scripts and with other encodings passes the check', async
 });
 
 // Among many small keys, strings are compared in another way.
-test.each([0, 5000])(
+testRows([[0], forRelease([5000])])(
   'among %i other keys, the check notices a change to any type, expiry or database',
   async (others) => {
     await fixture.run(

@@ -25,6 +25,7 @@ import { idle } from '../../../src/operations/backup/consistent-save';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { pollTopology, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new AppFixture();
 const root = mkdtempSync(join(tmpdir(), 'data folders '));
@@ -113,31 +114,41 @@ async function imported(paths: string[], acceptLoss = false): Promise<string> {
 
 const UNCHANGED = [1, 'mine'];
 
-test.each<[string, () => string, string, unknown[]]>([
-  ['an appendonlydir', () => join(original, 'appendonlydir'), 'Imported appendonlydir: 150 keys', WHOLE],
-  ['its base file', () => part(original, 'base.rdb'), 'All parts of the append-only file', WHOLE],
+testRows<[string, () => string, string, unknown[]]>([
+  forRelease([
+    'an appendonlydir',
+    () => join(original, 'appendonlydir'),
+    'Imported appendonlydir: 150 keys',
+    WHOLE,
+  ]),
+  forRelease(['its base file', () => part(original, 'base.rdb'), 'All parts of the append-only file', WHOLE]),
   ['a data folder with both forms', () => original, 'Left out: dump.rdb', WHOLE],
-  [
+  forRelease([
     'the snapshot in it',
     () => join(original, 'dump.rdb'),
     'appendonlydir in the same folder may be newer',
     OLD,
-  ],
+  ]),
   ['an appendonly.aof, whatever its name', () => file('dump.rdb', singleFile()), '150 keys', WHOLE],
-  ['a compressed one', () => file('appendonly.aof.gz', gzipSync(singleFile())), '150 keys', WHOLE],
-  [
+  forRelease([
+    'a compressed one',
+    () => file('appendonly.aof.gz', gzipSync(singleFile())),
+    '150 keys',
+    WHOLE,
+  ]),
+  forRelease([
     'a folder with a compressed snapshot',
     () => dirname(file('dump.rdb.gz', gzipSync(readFileSync(join(original, 'dump.rdb'))))),
     'Imported dump.rdb.gz: 100 keys',
     OLD,
-  ],
-  [
+  ]),
+  forRelease([
     'commands for keys that have expired',
     () =>
       file('x', command('SET', 'k1', 'a'), command('SET', 'gone', 'b'), command('PEXPIREAT', 'gone', '1000')),
     '1 more had expired',
     [1, 'a'],
-  ],
+  ]),
 ])('%s is imported', async (_, path, said, wanted) => {
   expect(await imported([path()])).toContain(said);
   expect(await state()).toEqual(wanted);
@@ -165,52 +176,55 @@ function withFile(folder: string, name: string, content: Buffer | string): strin
 
 const dumpOf = (folder: string): Buffer => readFileSync(join(folder, 'dump.rdb'));
 
-test.each<[string, () => string, unknown[]]>([
+testRows<[string, () => string, unknown[]]>([
   ['an appendonlydir that was never used', () => mixed(original, blank), OLD],
-  [
+  forRelease([
     'one whose only key was deleted',
     () => mixed(original, blank, command('SET', 'a', 'b'), command('DEL', 'a')),
     OLD,
-  ],
-  ['one that was flushed', () => mixed(original, original, command('FLUSHALL')), OLD],
-  [
+  ]),
+  forRelease(['one that was flushed', () => mixed(original, original, command('FLUSHALL')), OLD]),
+  forRelease([
     'an appendonlydir that the snapshot is in',
     () => withFile(join(copy(blank), 'appendonlydir'), 'dump.rdb', dumpOf(original)),
     OLD,
-  ],
-  [
+  ]),
+  forRelease([
     'a compressed appendonly.aof',
     () => withFile(dirname(file('dump.rdb', dumpOf(original))), 'appendonly.aof.gz', gzipSync(dumpOf(blank))),
     OLD,
-  ],
-  [
+  ]),
+  forRelease([
     'a snapshot that the configuration prefers',
     () => withFile(mixed(blank, original), 'redis.conf', 'appendonly no'),
     WHOLE,
-  ],
+  ]),
 ])('%s has no keys, so the other form is imported', async (_, path, wanted) => {
   expect(await imported([path()])).toMatch(/There are no keys in \S+, so \S+ is loaded instead/);
   expect(await state()).toEqual(wanted);
 });
 
-test.each([
+testRows<[string, string[]]>([
   ['a key', [command('SET', 'k1', 'a')]],
-  [
+  forRelease([
     'a key that was deleted in another database',
     [command('SET', 'k1', 'a'), command('SELECT', '1'), command('DEL', 'k1')],
-  ],
-  ['a key that was renamed', [command('SET', 'x', 'a'), command('RENAME', 'x', 'k1'), command('DEL', 'x')]],
+  ]),
+  forRelease([
+    'a key that was renamed',
+    [command('SET', 'x', 'a'), command('RENAME', 'x', 'k1'), command('DEL', 'x')],
+  ]),
 ])('an append-only file with only %s still counts for more than the snapshot', async (_, commands) => {
   expect(await imported([mixed(original, blank, ...commands)])).toContain('Left out: dump.rdb');
   expect(await state()).toEqual([1, 'a']);
 });
 
-test.each<[string, () => string]>([
+testRows<[string, () => string]>([
   ['a folder in which both forms are empty', () => blank],
-  [
+  forRelease([
     'keys that have all expired',
     () => file('x', command('SET', 'a', 'b'), command('PEXPIREAT', 'a', '1000')),
-  ],
+  ]),
 ])('data that is replaced by %s stays as a backup', async (_, path) => {
   const [, name = ''] = /: 0 keys.*The previous data is kept as "(.+)"/.exec(await imported([path()])) ?? [];
   expect(await state()).toEqual([0, null]);
@@ -223,7 +237,7 @@ test.each<[string, () => string]>([
   expect(await state()).toEqual(UNCHANGED);
 });
 
-test('a seed with an empty appendonlydir gives the keys of its snapshot', async () => {
+test('a seed with an empty appendonlydir gives the keys of its snapshot', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
   const { id } = await bringUp(fixture.app, spec, work(), '', undefined, { paths: [mixed(original, blank)] });
   fixture.adopt(id);
@@ -236,26 +250,30 @@ function without(end: string): string {
   return folder;
 }
 
-test.each<[string, () => string, string]>([
-  ['a missing part', () => without('incr.aof'), 'which is missing'],
-  ['a missing manifest', () => without('manifest'), 'but not their manifest'],
+testRows<[string, () => string, string]>([
+  forRelease(['a missing part', () => without('incr.aof'), 'which is missing']),
+  forRelease(['a missing manifest', () => without('manifest'), 'but not their manifest']),
   ['a truncated file', () => file('a.aof', singleFile().subarray(0, -5)), 'truncated'],
-  ['a truncated compression', () => file('a.gz', gzipSync(singleFile()).subarray(0, -20)), 'truncated'],
+  forRelease([
+    'a truncated compression',
+    () => file('a.gz', gzipSync(singleFile()).subarray(0, -20)),
+    'truncated',
+  ]),
   [
     'a command that the server skips',
     () => file('a.aof', command('SET', 'k1', 'a', 'IFEQ', 'b')),
     'rejects some commands',
   ],
-  [
+  forRelease([
     'an unknown command',
     () => file('a.aof', command('NOSUCH.SET', 'k1', '$', '1')),
     'the modules that wrote the snapshot',
-  ],
-  [
+  ]),
+  forRelease([
     'a command that is not about data',
     () => file('a.aof', command('REPLICAOF', 'NO', 'ONE')),
     'Unknown command',
-  ],
+  ]),
 ])('%s is refused', async (_, path, said) => {
   expect(await imported([path()])).toContain(said);
   expect(await state()).toEqual(UNCHANGED);
@@ -281,7 +299,7 @@ test('files that overlap are not taken for shards', async () => {
   expect(await state()).toEqual([150, 'old']);
 });
 
-test('a data folder seeds a cluster', async () => {
+test('a data folder seeds a cluster', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 });
   const { id } = await bringUp(fixture.app, spec, work(), '', undefined, { paths: [original] });
   fixture.adopt(id);

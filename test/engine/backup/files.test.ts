@@ -79,7 +79,7 @@ test('data travels as files from Redis to a Valkey cluster, and from its shards 
   expect(await savedVolumes(await fixture.engine(), sentinel.name)).toEqual([]);
 });
 
-test('a server loads an exported file by itself', async () => {
+test('a server loads an exported file by itself', { tags: ['release'] }, async () => {
   await fill(single, 2);
   const { container, port } = masterOf(single);
   const wanted = await contentsOf(single);
@@ -122,7 +122,7 @@ test('a file that cannot be imported is refused with the cause', async () => {
   expect(await refusal(newFolder(), single)).toContain('contains no .rdb file');
 });
 
-test('data of a module that the topology lacks is refused with its name', async () => {
+test('data of a module that the topology lacks is refused with its name', { tags: ['release'] }, async () => {
   const search = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   await fixture.run(masterOf(search), 'FT.SUGADD', 'words', 'redis', '1');
   const path = join(await exported(search), 'dump.rdb');
@@ -131,7 +131,7 @@ test('data of a module that the topology lacks is refused with its name', async 
   expect(await refusal(path, single)).toMatch(/no matching module.*'[\w-]{9}'.*that has the module/);
 });
 
-test('canceling leaves nothing behind, and an export overwrites nothing', async () => {
+test('canceling leaves nothing behind, and an export overwrites nothing', { tags: ['release'] }, async () => {
   await fill(single, 5);
   const folder = newFolder();
   await expect(exported(single, folder, canceledWhileCopying())).rejects.toThrow(Cancelled);

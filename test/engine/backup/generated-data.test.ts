@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { DataRounds } from '../../search/data-rounds';
 
 const rounds = new DataRounds();
@@ -12,12 +13,17 @@ async function expectUnchanged(...seeds: number[]): Promise<void> {
 }
 
 // The seed also decides the shape and the server. `npm run search -- --data` tries many more.
-test(
-  'replication: generated data survives backup, add, failover, restore and remove',
-  { tags: ['prefer-docker'] },
-  () => expectUnchanged(7, 11),
+testRows([[7], forRelease([11])])(
+  'replication, seed %i: generated data survives backup, add, failover, restore and remove',
+  expectUnchanged,
 );
-test('sentinel: generated data survives backup, add, failover, restore and remove', () =>
-  expectUnchanged(17));
-test('cluster: generated data survives backup, add, reshard, failover, restore and remove', () =>
-  expectUnchanged(64, 69));
+test(
+  'sentinel: generated data survives backup, add, failover, restore and remove',
+  { tags: ['release'] },
+  () => expectUnchanged(17),
+);
+test(
+  'cluster: generated data survives backup, add, reshard, failover, restore and remove',
+  { tags: ['release'] },
+  () => expectUnchanged(64, 69),
+);

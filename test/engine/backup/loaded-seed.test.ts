@@ -78,7 +78,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 testRows<[Shape, string, string, number, Partial<Spec>]>([
-  ['replication', 'redis:7.0', 'redis:7.0', 7, { replicas: 2, persistence: 'aof' }],
+  forRelease(['replication', 'redis:7.0', 'redis:7.0', 7, { replicas: 2, persistence: 'aof' }]),
   ['replication', 'redis:7.0', 'valkey/valkey:9.1', 11, { replicas: 0, persistence: 'rdb' }],
   forRelease(['sentinel', 'redis:8', 'redis:8', 17, { replicas: 1, persistence: 'aof', downAfterMs: 5000 }]),
 ])(
@@ -111,7 +111,9 @@ testRows<[Shape, string, string, number, Partial<Spec>]>([
   },
 );
 
-test('expired keys are counted, and without persistence a crash leaves nothing', async () => {
+test('expired keys are counted, and without persistence a crash leaves nothing', {
+  tags: ['release'],
+}, async () => {
   const { t, way, summary } = await seeded(await pair({ persistence: 'none' }), small);
   expect([way, summary]).toEqual(['snapshots', `Imported ${t.name}.rdb: 1 key; 1 more had expired`]);
   expect(await valuesOn(t)).toEqual(['value', 'value']);
@@ -125,7 +127,9 @@ test('expired keys are counted, and without persistence a crash leaves nothing',
   expect(await valuesOn(t)).toEqual([null, null]);
 });
 
-test('the values of a module are loaded, and can be searched on the replica', async () => {
+test('the values of a module are loaded, and can be searched on the replica', {
+  tags: ['release'],
+}, async () => {
   const content = await snapshotOf('redis:8.0', async ({ id }) => {
     for (const line of ['FT.CREATE books SCHEMA title TEXT', 'FT.ADD books first 1 FIELDS title dune'])
       await fixture.run(fixture.master(id), ...line.split(' '));
@@ -136,11 +140,11 @@ test('the values of a module are loaded, and can be searched on the replica', as
     expect(await fixture.run(one, 'FT.SEARCH', 'books', 'dune', 'NOCONTENT')).toEqual([1, 'first']);
 });
 
-test.each<[string, Partial<Spec>, boolean]>([
-  ['the master exits on a database that it lacks', { extraConfig: ['databases 2'] }, true],
+testRows<[string, Partial<Spec>, boolean]>([
+  forRelease(['the master exits on a database that it lacks', { extraConfig: ['databases 2'] }, true]),
   ['memory is limited', { maxmemoryMb: 100 }, true],
-  ['the master ignores checksums', { extraConfig: ['rdbchecksum no'] }, true],
-  ['the file has no checksum', {}, false],
+  forRelease(['the master ignores checksums', { extraConfig: ['rdbchecksum no'] }, true]),
+  forRelease(['the file has no checksum', {}, false]),
 ])('it is imported if %s', async (_, changes, hasChecksum) => {
   const content = hasChecksum ? small : Buffer.from(small).fill(0, small.length - 8);
   const { t, way } = await seeded(await pair(changes), content);
@@ -148,7 +152,7 @@ test.each<[string, Partial<Spec>, boolean]>([
   await fixture.expectHealthy(t.id);
 });
 
-test('it is imported if a replica cannot be asked for its login', async () => {
+test('it is imported if a replica cannot be asked for its login', { tags: ['release'] }, async () => {
   const asking = vi
     .spyOn(fixture.monitor, 'connectionTo')
     .mockRejectedValueOnce(new Failure(text('no route')));
@@ -165,7 +169,7 @@ test('a changed byte is reported, and leaves nothing', async () => {
   expect(await fixture.leftovers(spec.name)).toEqual([]);
 });
 
-test.each(['Copying', 'is loading its snapshot', 'Waiting for the nodes'])(
+testRows([forRelease(['Copying']), ['is loading its snapshot'], forRelease(['Waiting for the nodes'])])(
   'canceling at “%s” leaves nothing',
   async (part) => {
     const spec = await pair();

@@ -123,7 +123,9 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     else expect(await isRestored()).toBe(true);
   });
 
-  test('a codec in rdbcompression is turned off while data that does not compress is loaded, and comes back', async () => {
+  test('a codec in rdbcompression is turned off while data that does not compress is loaded, and comes back', {
+    tags: ['release'],
+  }, async () => {
     const { restore } = await prepared();
     // No server here knows a codec, so `yes` stands for one.
     const { batch } = NodeConnection.prototype;
@@ -145,8 +147,8 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
   });
 
   testRows<[Shape, string, Partial<Spec>]>([
-    ['sentinel', 'redis:8.0', { downAfterMs: 5000 }],
-    ['cluster', 'redis:7.0', { nodeTimeoutMs: 5000 }],
+    forRelease(['sentinel', 'redis:8.0', { downAfterMs: 5000 }]),
+    forRelease(['cluster', 'redis:7.0', { nodeTimeoutMs: 5000 }]),
     forRelease(['cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 5000 }]),
   ])('%s of %s: a master that loads for twice the timeout is not replaced', async (shape, image, changes) => {
     const { t, keys, restore, isRestored } = await prepared(changes, shape, image);
@@ -160,7 +162,9 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     await fixture.expectHealthy(t.id);
   });
 
-  test('keys expire meanwhile, and have expired in a database that the target lacks', async () => {
+  test('keys expire meanwhile, and have expired in a database that the target lacks', {
+    tags: ['release'],
+  }, async () => {
     const from = await create('replication', 'redis:8.0', { replicas: 0 });
     const to = await create('replication', 'redis:8.0', { extraConfig: ['databases 2'] });
     const script = `for i = 1, 6000 do redis.call('PSETEX', i, 20 * i, 'v') end
@@ -174,7 +178,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
   });
 });
 
-describe('keys are copied instead', { timeout: 240_000 }, () => {
+describe('keys are copied instead', { tags: ['release'], timeout: 240_000 }, () => {
   test('if a command is forbidden, memory is short, or a replica could not log in again', async () => {
     const { master, replica, keys, restore } = await prepared();
     for (const [at, change, undo] of [
@@ -201,7 +205,7 @@ describe('keys are copied instead', { timeout: 240_000 }, () => {
 });
 
 describe('the check', { timeout: 240_000 }, () => {
-  test('a digest changes with any name, value, expiry or database', async () => {
+  test('a digest changes with any name, value, expiry or database', { tags: ['release'] }, async () => {
     const master = fixture.master((await create('replication', 'redis:8.0', { replicas: 0 })).id);
     const server = { name: master.name, connection: ownConnection(fixture.monitor, master) };
     onTestFinished(() => server.connection.close());
@@ -231,7 +235,9 @@ describe('the check', { timeout: 240_000 }, () => {
     }
   });
 
-  test('an empty master is compared only if it ignores checksums, loads another file, or is written to', async () => {
+  test('an empty master is compared only if it ignores checksums, loads another file, or is written to', {
+    tags: ['release'],
+  }, async () => {
     const { master, backup, keys, restore, isRestored } = await prepared();
     const compares = ({ steps }: ReturnType<typeof work>) =>
       steps.some((step) => step.startsWith('Checking'));
@@ -280,7 +286,9 @@ describe('the check', { timeout: 240_000 }, () => {
 });
 
 describe('interrupted loading', { timeout: 240_000 }, () => {
-  test('a cancellation at any step leaves the previous data on all nodes, and in their files', async () => {
+  test('a cancellation at any step leaves the previous data on all nodes, and in their files', {
+    tags: ['release'],
+  }, async () => {
     const { t, master, restore, safetyBackups } = await prepared();
     await run(master, 'CONFIG SET key-load-delay 2000');
     for (const operation of [
@@ -296,7 +304,9 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     expect(await run(master, 'KEYS *')).toEqual(['previous']);
   });
 
-  test('if our process is killed, no file stays, the servers finish on their own, and a finding says so', async () => {
+  test('if our process is killed, no file stays, the servers finish on their own, and a finding says so', {
+    tags: ['release'],
+  }, async () => {
     const { t, backup, master, replica, keys, isRestored, safetyBackups } = await prepared();
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await expect.poll(() => filesOf(master), SOON).not.toContain('staged');
@@ -330,7 +340,9 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
   });
 
-  test('a master that is demoted before it loads stays equal to its successor', async () => {
+  test('a master that is demoted before it loads stays equal to its successor', {
+    tags: ['release'],
+  }, async () => {
     const { master, replica, restore, safetyBackups } = await prepared();
     const operation = atStep(LOADING, () => {
       cli(master, 'FAILOVER');
@@ -341,7 +353,9 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     expect(await safetyBackups()).toHaveLength(1);
   });
 
-  test('a frozen replica is reported, and gets the data when it continues', async () => {
+  test('a frozen replica is reported, and gets the data when it continues', {
+    tags: ['release'],
+  }, async () => {
     const { replica, keys, restore } = await prepared();
     const { id } = containerOf(replica);
     const { remarks = [] } = await restore(atStep(LOADING, () => docker('pause', id))).finally(() =>
@@ -351,7 +365,9 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
   });
 
-  test('if the temporary server is killed, the previous data stays or returns', async () => {
+  test('if the temporary server is killed, the previous data stays or returns', {
+    tags: ['release'],
+  }, async () => {
     const { t, backup, restore } = await prepared();
     const kill = () =>
       docker('kill', docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim());

@@ -9,6 +9,7 @@ import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { node, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new AppFixture();
 
@@ -18,7 +19,7 @@ async function backUp({ id, name }: TopologySnapshot): Promise<Backup> {
   return backup;
 }
 
-test.each(['allkeys-lru', 'volatile-lru'])(
+testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
   'a full cache (%s) is restored, but not into less memory',
   async (policy) => {
     const settings = { replicas: 1, maxmemoryMb: 16, extraConfig: [`maxmemory-policy ${policy}`] };

@@ -19,7 +19,9 @@ vi.mock('node:crypto', async (original) => {
 const { fixture, create, keepsAll, put } = topologiesPerTest();
 
 /** On the built-in engine, all containers share this machine's ports. */
-test('another server on the port of the temporary one is not mistaken for the backup', async () => {
+test('another server on the port of the temporary one is not mistaken for the backup', {
+  tags: ['release'],
+}, async () => {
   const t = await create('replication', 'redis:8.0');
   const stranger = headOf(await create('replication', 'redis:8.0', { replicas: 1 }));
   await put(headOf(t), 100);

@@ -21,12 +21,12 @@ afterAll(() => fixture.dispose(), 60_000);
 
 /** Who may come in differs, for data goes over connections that must be let in. */
 testRows<[Shape, string, Partial<Spec>]>([
-  ['replication', 'redis:8.0', { auth: 'password' }],
-  ['sentinel', 'redis:8.0', {}],
+  forRelease(['replication', 'redis:8.0', { auth: 'password' }]),
+  forRelease(['sentinel', 'redis:8.0', {}]),
   ['cluster', 'redis:8.0', { auth: 'password' }],
   forRelease(['replication', 'valkey/valkey:9.1', { auth: 'users' }]),
   forRelease(['sentinel', 'valkey/valkey:9.1', { auth: 'password', persistence: 'rdb' }]),
-  ['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }],
+  forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }]),
   forRelease(['cluster', 'redis:7.0', {}]),
   forRelease(['replication', 'valkey/valkey:8.1', { persistence: 'none' }]),
 ])(
@@ -74,6 +74,7 @@ test.each<[Shape, RemovalWay, Partial<Spec>, string]>([
   ['replication', 'leave', { replicas: 1 }, 'replication 1+0'],
 ])(
   '%s: a backup taken after a removal (%s) can be restored into a new one',
+  { tags: ['release'] },
   async (shape, way, changes, size) => {
     const { id, name } = await fixture.create(await fixture.spec(shape, 'redis:8.6', changes));
     const role = way === 'failover' ? 'master' : 'replica';

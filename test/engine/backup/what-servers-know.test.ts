@@ -17,7 +17,10 @@ const restored = async (t: TopologySnapshot): Promise<void> => {
   await deleteBackup(await fixture.engine(), backup.id);
 };
 
-test('Redis 6.2, which does not know PEXPIRETIME, has its data after a restore', async () => {
+test('Redis 6.2, which does not know PEXPIRETIME, has its data after a restore', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await ensureImages(['redis:6.2'], () => {});
   const t = await fixture.create(await fixture.spec('replication', 'redis:6.2'));
   const master = headOf(t);
@@ -31,7 +34,7 @@ test('Redis 6.2, which does not know PEXPIRETIME, has its data after a restore',
   const left = Number(await fixture.run(master, 'PTTL', 'short'));
   expect(left).toBeGreaterThan(500_000);
   expect(left).toBeLessThanOrEqual(600_000);
-}, 120_000);
+});
 
 test('a search index finds its documents after a restore', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));

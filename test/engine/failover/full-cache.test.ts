@@ -1,4 +1,5 @@
 // A cache is full most of its life. Whatever is done to it evicts some keys, which is reported, and no reason to refuse.
+
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { deleteBackups } from '../../../src/app/backup';
 import { listBackups } from '../../../src/docker/volumes';
@@ -14,6 +15,7 @@ import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { tags } from '../../fixtures/slot-data';
 import { ATOMIC, master, moveOf } from '../../fixtures/slot-moves';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -38,7 +40,7 @@ async function fill(at: NodeSnapshot, slot = 0): Promise<void> {
   expect(await fixture.run(at, 'INFO', 'all')).toMatch(/evicted_keys:[1-9]|errorstat_OOM/);
 }
 
-test.each(['allkeys-lru', 'volatile-lru', 'noeviction'])(
+testRows([['allkeys-lru'], forRelease(['volatile-lru']), forRelease(['noeviction'])])(
   'a full master with %s is replaced, also when it is dead',
   async (policy) => {
     const t = await create('replication', 'redis:8.0', policy, { replicas: 1 });
@@ -63,32 +65,36 @@ test('a replica that holds far more than its limit is not promoted unasked when 
   expect(code).toBe(1);
 });
 
-test.each(ATOMIC)('slots of a full cluster move with both methods, on %s', async (image) => {
-  const t = await create('cluster', image, 'allkeys-lru', { replicasPerMaster: 0 });
-  const [from, to] = [master(t, 0), master(t, 1)];
-  await fill(to, 8000);
-  const move = (slot: number, method: 'atomic' | 'keyByKey') =>
-    moveSlots(fixture.monitor, new Migrations(), t.id, [moveOf(from, to, [slot])], { method }, work());
-  for (const [slot, method] of (['atomic', 'keyByKey'] as const).entries()) {
-    await fill(from, slot);
-    const { remarks } = await move(slot, method);
-    expect(remarks.map((remark) => render(remark)).join()).toMatch(
-      new RegExp(`${to.name} evicted [\\d,]+ keys`),
-    );
-    expect(await fixture.run(to, 'SET', `{${tags()[slot]}}`, 'new')).toBe('OK');
-  }
-  await fill(from, 2);
-  await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '7mb');
-  await expect(move(2, 'keyByKey')).rejects.toThrow(LossRefused);
-});
+test.each(ATOMIC)(
+  'slots of a full cluster move with both methods, on %s',
+  { tags: ['release'] },
+  async (image) => {
+    const t = await create('cluster', image, 'allkeys-lru', { replicasPerMaster: 0 });
+    const [from, to] = [master(t, 0), master(t, 1)];
+    await fill(to, 8000);
+    const move = (slot: number, method: 'atomic' | 'keyByKey') =>
+      moveSlots(fixture.monitor, new Migrations(), t.id, [moveOf(from, to, [slot])], { method }, work());
+    for (const [slot, method] of (['atomic', 'keyByKey'] as const).entries()) {
+      await fill(from, slot);
+      const { remarks } = await move(slot, method);
+      expect(remarks.map((remark) => render(remark)).join()).toMatch(
+        new RegExp(`${to.name} evicted [\\d,]+ keys`),
+      );
+      expect(await fixture.run(to, 'SET', `{${tags()[slot]}}`, 'new')).toBe('OK');
+    }
+    await fill(from, 2);
+    await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '7mb');
+    await expect(move(2, 'keyByKey')).rejects.toThrow(LossRefused);
+  },
+);
 
-test('a drill on a full cache loses no write', async () => {
+test('a drill on a full cache loses no write', { tags: ['release'] }, async () => {
   const t = await create('replication', 'redis:8.0', 'allkeys-lru', { replicas: 1 });
   await fill(node(t, (n) => observedRole(n) === 'master'));
   await succeed('drill', t.name, '--fault', 'kill', '--max-lost', '0');
 });
 
-test('a full cluster gives up a shard, and says what that evicted', async () => {
+test('a full cluster gives up a shard, and says what that evicted', { tags: ['release'] }, async () => {
   const t = await create('cluster', 'redis:8.0', 'allkeys-lru', { replicasPerMaster: 0 });
   for (const [shard, slot] of [0, 8000, 16_000].entries()) await fill(master(t, shard), slot);
   const { code, stdout, stderr } = await cli('apply', t.name, '--masters', '2');
@@ -96,7 +102,9 @@ test('a full cluster gives up a shard, and says what that evicted', async () => 
   expect(code).toBe(0);
 });
 
-test('a small full cache is restored into itself and changed, with a password beyond ASCII', async () => {
+test('a small full cache is restored into itself and changed, with a password beyond ASCII', {
+  tags: ['release'],
+}, async () => {
   const extraConfig = ['maxmemory-policy allkeys-lru'];
   const spec = await fixture.spec('replication', 'redis:8.0', {
     replicas: 1,

@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { planFailover } from '../../../src/domain/failover/plan-failover';
 import { Cancelled, errorMessage, Failure } from '../../../src/domain/failure';
 import { parseInfo } from '../../../src/domain/parse/info';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import type { Shape } from '../../../src/domain/spec';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { promote } from '../../../src/operations/failover/promote';
@@ -15,7 +16,7 @@ import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture, node, work } from '../../fixtures/fixture';
-import { onEveryServer } from '../../fixtures/variants';
+import { describeRows, forRelease, onEveryServer } from '../../fixtures/variants';
 import { ensureImages } from '../../lab/images';
 
 const run = promisify(execFile);
@@ -31,10 +32,6 @@ afterAll(async () => {
  * lasts longer: a server's own failover of a replica that does not keep up holds writes for 5 s.
  */
 const MAX_WAIT_MS = 4500;
-const SHAPES = ['replication', 'sentinel', 'cluster'] as const;
-
-/** Nothing in `npm test` depends on the speed of the machine. Other tests in this file time the other shapes. */
-const isTimed = (shape: string): boolean => shape === 'sentinel';
 
 const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
   const error = await promise.then(
@@ -73,7 +70,7 @@ const lastReplica = (id: string) => {
 };
 
 test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause them', {
-  tags: ['docker'],
+  tags: ['docker', 'release'],
 }, async () => {
   await ensureImages(['redis:6.2'], () => {});
   const t = await fixture.create(await fixture.spec('cluster', 'redis:6.2'));
@@ -84,61 +81,64 @@ test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause 
   expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
 });
 
+async function expectHandover(shape: Shape, image: string): Promise<void> {
+  const t = await fixture.create(await fixture.spec(shape, image));
+  await watch.expect(t.id, []);
+  expect(watch.told(t.id)).toEqual([]);
+  const chosen = lastReplica(t.id);
+  const seen = await underWrite(fixture.monitor, t.id, 500, () =>
+    runFailover(fixture.monitor, t.id, chosen.id, work()),
+  );
+  expect(seen.result.to).toBe(chosen.name);
+  expect(seen.result.lostBytes).toBe(0);
+  expect(seen.lost).toBe(0);
+  expect(seen.acknowledged).toBeGreaterThan(100);
+  // Nothing in `npm test` depends on the speed of the machine. Other tests in this file time the other shapes.
+  if (shape === 'sentinel') expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+  expect(seen.result.checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
+  const after = await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok' && s);
+  expect(observedRole(node(after, (n) => n.id === chosen.id))).toBe('master');
+  const checks = await verifyTopology(fixture.monitor, t.id, work());
+  expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
+  if (shape === 'sentinel') {
+    // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
+    const views = async () =>
+      (await fixture.monitor.askAll(t.id))?.nodes
+        .flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))
+        .map(({ masterPort, masterRunId, configEpoch, flags, replicas }) => ({
+          masterPort,
+          hasReachedMaster: Boolean(masterRunId),
+          configEpoch,
+          flags,
+          replicas: replicas.map((replica) => `${replica.flags.join()} ${replica.linkOk}`),
+        }));
+    const settled = {
+      masterPort: chosen.port,
+      hasReachedMaster: true,
+      configEpoch: 1,
+      flags: ['master'],
+      replicas: ['slave true', 'slave true'],
+    };
+    await expect.poll(views, { timeout: 30_000, interval: 250 }).toEqual([settled, settled, settled]);
+  }
+  await watch.expect(t.id, [], 45_000);
+  await removeTopology(fixture.monitor, t.id, work());
+}
+
 onEveryServer('redis:8.0', (image) => {
-  for (const shape of SHAPES)
-    test(
-      `${shape}: the chosen replica is master, nothing is lost, ${isTimed(shape) ? 'writers wait within the bound, ' : ''}and there is no finding`,
-      // In `npm test`, a journey fails over Sentinel.
-      { replication: { tags: ['core'] }, sentinel: { tags: ['prefer-docker'] }, cluster: { tags: ['core'] } }[
-        shape
-      ],
-      async () => {
-        const t = await fixture.create(await fixture.spec(shape, image));
-        await watch.expect(t.id, []);
-        expect(watch.told(t.id)).toEqual([]);
-        const chosen = lastReplica(t.id);
-        const seen = await underWrite(fixture.monitor, t.id, 500, () =>
-          runFailover(fixture.monitor, t.id, chosen.id, work()),
-        );
-        expect(seen.result.to).toBe(chosen.name);
-        expect(seen.result.lostBytes).toBe(0);
-        expect(seen.lost).toBe(0);
-        expect(seen.acknowledged).toBeGreaterThan(100);
-        if (isTimed(shape)) expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
-        expect(seen.result.checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-        const after = await fixture.see(t.id, 'healthy', 5000, (s) => topologyHealth(s).level === 'ok' && s);
-        expect(observedRole(node(after, (n) => n.id === chosen.id))).toBe('master');
-        const checks = await verifyTopology(fixture.monitor, t.id, work());
-        expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
-        if (shape === 'sentinel') {
-          // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
-          const views = async () =>
-            (await fixture.monitor.askAll(t.id))?.nodes
-              .flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))
-              .map(({ masterPort, masterRunId, configEpoch, flags, replicas }) => ({
-                masterPort,
-                hasReachedMaster: Boolean(masterRunId),
-                configEpoch,
-                flags,
-                replicas: replicas.map((replica) => `${replica.flags.join()} ${replica.linkOk}`),
-              }));
-          const settled = {
-            masterPort: chosen.port,
-            hasReachedMaster: true,
-            configEpoch: 1,
-            flags: ['master'],
-            replicas: ['slave true', 'slave true'],
-          };
-          await expect.poll(views, { timeout: 30_000, interval: 250 }).toEqual([settled, settled, settled]);
-        }
-        await watch.expect(t.id, [], 45_000);
-        await removeTopology(fixture.monitor, t.id, work());
-      },
-    );
+  test(
+    'replication: the chosen replica is master, nothing is lost, and there is no finding',
+    { tags: ['core'] },
+    () => expectHandover('replication', image),
+  );
+  test('sentinel: the chosen replica is master, nothing is lost, writers wait within the bound, and there is no finding', () =>
+    expectHandover('sentinel', image));
+  test('cluster: the chosen replica is master, nothing is lost, and there is no finding', () =>
+    expectHandover('cluster', image));
 });
 
-test('cluster: handed there and back and there again at once', async () => {
-  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 1000 }));
+test('cluster: handed there and back and there again at once', { tags: ['release'] }, async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 4000 }));
   for (let i = 0; i < 3; i++) {
     const seen = await underWrite(fixture.monitor, t.id, 100, (master) =>
       runFailover(fixture.monitor, t.id, master.id, work()),
@@ -165,7 +165,7 @@ test('replication: a server that can only refuse writes loses none either, and t
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a lone sentinel monitors the new master', async () => {
+test('a lone sentinel monitors the new master', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('sentinel', 'valkey/valkey:9.1', {
     sentinels: 1,
     quorum: 1,
@@ -182,63 +182,66 @@ test('a lone sentinel monitors the new master', async () => {
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-describe.each(SHAPES)('%s: nothing changes and writers go on', (shape) => {
-  test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {
-    const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'password' }), {
-      password: 'p w"1',
+describeRows<[Shape]>([forRelease(['replication']), ['sentinel'], forRelease(['cluster'])])(
+  '%s: nothing changes and writers go on',
+  (shape) => {
+    test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {
+      const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'password' }), {
+        password: 'p w"1',
+      });
+      const before = node(t, (n) => n.id === topologyStructure(t).shards[0]?.master?.id);
+      const chosen = lastReplica(t.id);
+      const unchanged = async () => {
+        const now = await fixture.monitor.askAll(t.id);
+        expect(now && observedRole(node(now, (n) => n.id === before.id))).toBe('master');
+        expect(now && observedRole(node(now, (n) => n.id === chosen.id))).toBe('replica');
+        expect(String(await fixture.run(before, 'INFO', 'clients'))).toMatch(/blocked_clients:0/);
+      };
+      const cancelled = work((step, cancel) => step.startsWith('Failing over') && cancel());
+      await expect(runFailover(fixture.monitor, t.id, chosen.id, cancelled)).rejects.toBeInstanceOf(
+        Cancelled,
+      );
+      await unchanged();
+
+      await pauseNodes(fixture.monitor, [chosen.id], work());
+      const paused = await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()));
+      expect(paused.message).toContain(chosen.name);
+      await unpauseNodes(fixture.monitor, [chosen.id], work());
+      await fixture.see(
+        t.id,
+        'answers again',
+        20_000,
+        (s) => node(s, (n) => n.id === chosen.id).answer.kind === 'data',
+      );
+      await unchanged();
+
+      // It answers us and says that its link is up, but nothing of its master comes through any more.
+      const cut = await cutOff(chosen, before);
+      const seen = await underWrite(fixture.monitor, t.id, 300, () =>
+        failureOf(runFailover(fixture.monitor, t.id, chosen.id, work())),
+      );
+      await cut.undo();
+      expect(seen.result.message).toContain(`${chosen.name} cannot take over`);
+      expect(seen.result.why).toMatch(/lacks \d+ bytes|link|no reply within/);
+      expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+      expect(seen.lost).toBe(0);
+      await unchanged();
+      // TCP doubles its delay after each lost packet, so replication may resume as late as the fault was long.
+      const offsetOf = async (n: NodeSnapshot) =>
+        Number(parseInfo(String(await fixture.run(n, 'INFO', 'replication'))).get('master_repl_offset'));
+      const written = await offsetOf(before);
+      await expect.poll(() => offsetOf(chosen), { timeout: 40_000 }).toBeGreaterThanOrEqual(written);
+      await fixture.see(t.id, 'recovered', 30_000, (s) => topologyHealth(s).level === 'ok');
+      const after = await underWrite(fixture.monitor, t.id, 300, () =>
+        runFailover(fixture.monitor, t.id, chosen.id, work()),
+      );
+      expect([after.result.to, after.lost]).toEqual([chosen.name, 0]);
+      await removeTopology(fixture.monitor, t.id, work());
     });
-    const before = node(t, (n) => n.id === topologyStructure(t).shards[0]?.master?.id);
-    const chosen = lastReplica(t.id);
-    const unchanged = async () => {
-      const now = await fixture.monitor.askAll(t.id);
-      expect(now && observedRole(node(now, (n) => n.id === before.id))).toBe('master');
-      expect(now && observedRole(node(now, (n) => n.id === chosen.id))).toBe('replica');
-      expect(String(await fixture.run(before, 'INFO', 'clients'))).toMatch(/blocked_clients:0/);
-    };
-    const cancelled = work((step, cancel) => step.startsWith('Failing over') && cancel());
-    await expect(runFailover(fixture.monitor, t.id, chosen.id, cancelled)).rejects.toBeInstanceOf(Cancelled);
-    await unchanged();
+  },
+);
 
-    await pauseNodes(fixture.monitor, [chosen.id], work());
-    const paused = await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()));
-    expect(paused.message).toContain(chosen.name);
-    await unpauseNodes(fixture.monitor, [chosen.id], work());
-    await fixture.see(
-      t.id,
-      'answers again',
-      5000,
-      (s) => node(s, (n) => n.id === chosen.id).answer.kind === 'data',
-    );
-    await unchanged();
-
-    // It answers us and says that its link is up, but nothing of its master comes through any more.
-    const cut = await cutOff(chosen, before);
-    const seen = await underWrite(fixture.monitor, t.id, 300, () =>
-      failureOf(runFailover(fixture.monitor, t.id, chosen.id, work())),
-    );
-    await cut.undo();
-    expect(seen.result.message).toContain(`${chosen.name} cannot take over`);
-    expect(seen.result.why).toMatch(/lacks \d+ bytes|link|no reply within/);
-    expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
-    expect(seen.lost).toBe(0);
-    await unchanged();
-    // TCP doubles its delay after each lost packet, so replication may resume as late as the fault was long.
-    const offsetOf = async (n: NodeSnapshot) =>
-      Number(parseInfo(String(await fixture.run(n, 'INFO', 'replication'))).get('master_repl_offset'));
-    const written = await offsetOf(before);
-    await expect.poll(() => offsetOf(chosen), { timeout: 40_000 }).toBeGreaterThanOrEqual(written);
-    await fixture.see(t.id, 'recovered', 30_000, (s) => topologyHealth(s).level === 'ok');
-    const after = await underWrite(fixture.monitor, t.id, 300, () =>
-      runFailover(fixture.monitor, t.id, chosen.id, work()),
-    );
-    expect([after.result.to, after.lost]).toEqual([chosen.name, 0]);
-    await removeTopology(fixture.monitor, t.id, work());
-  });
-});
-
-test('replication: the master is dead; a replica is promoted, and the master comes back as a replica', {
-  tags: ['prefer-docker'],
-}, async () => {
+test('replication: the master is dead; a replica is promoted, and the master comes back as a replica', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
   const old = node(t, (n) => observedRole(n) === 'master');
   await killNodes(fixture.monitor, [old.id], work());

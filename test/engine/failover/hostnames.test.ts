@@ -45,7 +45,7 @@ async function failOverTo(name: string, nodes: number) {
 
 test.for([1, 2])(
   '%i sentinels still announce a name after a failover, and after the one back',
-  DOCKER,
+  { ...DOCKER, tags: ['docker', 'release'] },
   async (count) => {
     const [first, second] = [`first${count}`, `second${count}`];
     const network = await startPair(first, second, ['redis:8.0', 'redis:8.0']);
@@ -74,17 +74,21 @@ test.for([1, 2])(
 test.for([
   ['redis:8.0', 'redis'],
   ['valkey/valkey:9.1', 'valkey'],
-] as const)('Redis 7.0 fails over to %s, and follows it by name', DOCKER, async ([image, name]) => {
-  const old = `before-${name}`;
-  await startPair(old, name, ['redis:7.0', image]);
-  const { remarks = [] } = await failOverTo(name, 2);
-  expect(await hand.cli(old, 'ROLE')).toContain(`${hand.name(name)}\n6379\nconnected`);
-  expect((await hand.cli(name, 'GET', 'k')).trim()).toBe('v');
-  expect(remarks.map((remark) => render(remark))).toEqual([
-    expect.stringContaining('runs redis 7.0'),
-    expect.stringContaining('The new roles could not be saved'),
-  ]);
-});
+] as const)(
+  'Redis 7.0 fails over to %s, and follows it by name',
+  { ...DOCKER, tags: ['docker', 'release'] },
+  async ([image, name]) => {
+    const old = `before-${name}`;
+    await startPair(old, name, ['redis:7.0', image]);
+    const { remarks = [] } = await failOverTo(name, 2);
+    expect(await hand.cli(old, 'ROLE')).toContain(`${hand.name(name)}\n6379\nconnected`);
+    expect((await hand.cli(name, 'GET', 'k')).trim()).toBe('v');
+    expect(remarks.map((remark) => render(remark))).toEqual([
+      expect.stringContaining('runs redis 7.0'),
+      expect.stringContaining('The new roles could not be saved'),
+    ]);
+  },
+);
 
 test('a failover is refused if the name that the replica announces does not resolve', DOCKER, async () => {
   await startPair('known', 'misnamed', ['redis:8.0', 'redis:8.0']);

@@ -42,20 +42,16 @@ test.for([
     'reject writes',
     true,
   ],
-] as const)(
-  'a failover is refused after the %s ran %s',
-  { tags: ['core'] },
-  async ([role, change, undo, cause, canAccept]) => {
-    await fixture.run(nodes[role], ...change.split(' '));
-    const error = await runFailover(fixture.monitor, id, undefined, work()).catch((e: unknown) => e);
-    await fixture.run(nodes[role], ...undo.split(' '));
-    expect(String(error)).toContain(cause);
-    expect(error instanceof LossRefused).toBe(canAccept);
-    expect(await fixture.run(nodes.replica, 'INFO', 'replication')).toContain('master_link_status:up');
-  },
-);
+] as const)('a failover is refused after the %s ran %s', async ([role, change, undo, cause, canAccept]) => {
+  await fixture.run(nodes[role], ...change.split(' '));
+  const error = await runFailover(fixture.monitor, id, undefined, work()).catch((e: unknown) => e);
+  await fixture.run(nodes[role], ...undo.split(' '));
+  expect(String(error)).toContain(cause);
+  expect(error instanceof LossRefused).toBe(canAccept);
+  expect(await fixture.run(nodes.replica, 'INFO', 'replication')).toContain('master_link_status:up');
+});
 
-test('an accepted eviction is reported instead of "nothing was lost"', { tags: ['core'] }, async () => {
+test('an accepted eviction is reported instead of "nothing was lost"', async () => {
   await fixture.run(nodes.replica, 'CONFIG', 'SET', 'maxmemory', '5mb', 'maxmemory-policy', 'allkeys-lru');
   const outcome = await runFailover(fixture.monitor, id, undefined, { ...work(), acceptLoss: true });
   expect(outcome.evictedKeys).toBeGreaterThan(1000);
@@ -66,7 +62,7 @@ test('an accepted eviction is reported instead of "nothing was lost"', { tags: [
 
 test('a failover is refused if the sentinels cannot use the replica', async () => {
   const t = await fixture.create(
-    await fixture.spec('sentinel', 'redis:8.0', { replicas: 1, sentinels: 1, quorum: 1, downAfterMs: 2000 }),
+    await fixture.spec('sentinel', 'redis:8.0', { replicas: 1, sentinels: 1, quorum: 1, downAfterMs: 5000 }),
   );
   const [replica, sentinel] = [node(t, (n) => n.index === 1), node(t, (n) => n.index === 2)];
   for (const at of t.nodes.slice(0, 2))

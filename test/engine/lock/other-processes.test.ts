@@ -53,7 +53,9 @@ test('up finishes a creation that stands still, and the creator deletes nothing 
   expect(await succeed('cli', name, 'GET', 'order')).toBe('1\n');
 });
 
-test('a killed import is reported at once, and its copy and leases go with the topology', async () => {
+test('a killed import is reported at once, and its copy and leases go with the topology', {
+  tags: ['release'],
+}, async () => {
   const [{ id, name }, engine] = [await single(), await fixture.engine()];
   const file = join(folder, 'appendonly.aof');
   const set = (_: unknown, i: number): string => `*3\r\n$3\r\nSET\r\n$7\r\n${1e6 + i}\r\n$1\r\nv\r\n`;
@@ -77,7 +79,9 @@ test('a restore on another machine is no finding while its lease is renewed', as
   expect(await findingsOf(topology.name)).toContain('unfinished-restore');
 });
 
-test('a restore of version 1.3 runs as long as the lock that it began under', async () => {
+test('a restore of version 1.3 runs as long as the lock that it began under', {
+  tags: ['release'],
+}, async () => {
   const [topology, engine] = [await single(), await fixture.engine()];
   const lock = () => takeLease(engine, topology.id, JSON.stringify({ since: Date.now() }));
   const own = await lock();

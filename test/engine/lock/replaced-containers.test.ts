@@ -75,7 +75,7 @@ test('a container that a repair has set aside under another name stays locked', 
   });
 });
 
-test('a released version that has replaced the containers is waited for', async () => {
+test('a released version that has replaced the containers is waited for', { tags: ['release'] }, async () => {
   const lease = await lockAsReleased();
   try {
     await expect(repairing(async () => {})).rejects.toThrow('is busy: Repairing');
@@ -86,7 +86,9 @@ test('a released version that has replaced the containers is waited for', async 
   }
 });
 
-test('a released version is refused before and after the containers were replaced', async () => {
+test('a released version is refused before and after the containers were replaced', {
+  tags: ['release'],
+}, async () => {
   const ids = [containerId()];
   await repairing(async (operation) => {
     await expect(lockAsReleased()).rejects.toThrow('the lease is taken');

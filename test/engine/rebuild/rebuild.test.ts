@@ -21,6 +21,7 @@ import { killNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeByLabel } from '../../../src/operations/remove-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
+import { describeRows, forRelease, testRows } from '../../fixtures/variants';
 import { uniqueName } from '../../lab/run-record';
 
 const fixture = new AppFixture();
@@ -111,60 +112,60 @@ async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
 }
 
 const SHAPES: [string, Shape, Partial<Spec>][] = [
-  ['replication with a password', 'replication', { auth: 'password', persistence: 'rdb', maxmemoryMb: 64 }],
+  forRelease([
+    'replication with a password',
+    'replication',
+    { auth: 'password', persistence: 'rdb', maxmemoryMb: 64 },
+  ]),
   ['Sentinel with users', 'sentinel', { auth: 'users', replicas: 1 }],
-  ['Sentinel in a shared network', 'sentinel', { clients: 'host', replicas: 1 }],
-  ['a cluster with TLS', 'cluster', { tls: true }],
+  forRelease(['Sentinel in a shared network', 'sentinel', { clients: 'host', replicas: 1 }]),
+  forRelease(['a cluster with TLS', 'cluster', { tls: true }]),
 ];
 
-describe.each([
-  ['this version', false],
-  ['an earlier version', true],
-])('after a prune of everything but the volumes of %s', (_, earlier) => {
-  test.each(SHAPES)('%s comes back in another subnet', { timeout: 180_000 }, async (_, shape, changes) => {
-    const t = await create(shape, changes, earlier);
-    await fixture.stopAll(t.id);
-    await pruneContainers(t.id);
-    await pruneNetwork(t);
-    const names = t.nodes.map(({ name }) => name);
-    expect((await seenAfresh(t.id))?.missing?.nodes.map(({ name }) => name)).toEqual(names);
+describeRows<[string, boolean]>([['this version', false], forRelease(['an earlier version', true])])(
+  'after a prune of everything but the volumes of %s',
+  (_, earlier) => {
+    testRows(SHAPES)('%s comes back in another subnet', async (_, shape, changes) => {
+      const t = await create(shape, changes, earlier);
+      await fixture.stopAll(t.id);
+      await pruneContainers(t.id);
+      await pruneNetwork(t);
+      const names = t.nodes.map(({ name }) => name);
+      expect((await seenAfresh(t.id))?.missing?.nodes.map(({ name }) => name)).toEqual(names);
 
-    expect(await up(t)).toEqual({ id: t.id, made: false });
+      expect(await up(t)).toEqual({ id: t.id, made: false });
 
-    expect(await keys(t.id)).toBe(KEYS);
-    await fixture.expectHealthy(t.id);
-    const now = await seenAfresh(t.id);
-    expect(now?.state).toBe('complete');
-    // The fixture gives every shape a port for sentinels.
-    const unused = shape === 'sentinel' ? {} : { firstSentinelPort: 0 };
-    expect({ ...now?.spec, ...unused }).toEqual({ ...t.spec, ...unused });
-    const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
-    expect(now && places(now)).toEqual(places(t));
-    for (const { container } of t.spec?.tls ? fixture.get(t.id).nodes : []) {
-      const certificate = await readFile(
-        await fixture.engine(),
-        container?.id ?? '',
-        `/data/${NODE_CERTIFICATE}`,
-      );
-      expect(new X509Certificate(certificate ?? '').checkIP(container?.ip ?? '')).toBe(container?.ip);
-    }
-  });
-});
-
-test.each(SHAPES.slice(0, 3))(
-  '%s starts again after its network was pruned',
-  { timeout: 180_000 },
-  async (_, shape, changes) => {
-    const t = await create(shape, changes);
-    await fixture.stopAll(t.id);
-    await pruneNetwork(t);
-    await (await proposeNodeAction(fixture.app, fixture.get(t.id), 'start', [])).run(work());
-    await fixture.expectHealthy(t.id);
-    expect(await keys(t.id)).toBe(KEYS);
+      expect(await keys(t.id)).toBe(KEYS);
+      await fixture.expectHealthy(t.id);
+      const now = await seenAfresh(t.id);
+      expect(now?.state).toBe('complete');
+      // The fixture gives every shape a port for sentinels.
+      const unused = shape === 'sentinel' ? {} : { firstSentinelPort: 0 };
+      expect({ ...now?.spec, ...unused }).toEqual({ ...t.spec, ...unused });
+      const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
+      expect(now && places(now)).toEqual(places(t));
+      for (const { container } of t.spec?.tls ? fixture.get(t.id).nodes : []) {
+        const certificate = await readFile(
+          await fixture.engine(),
+          container?.id ?? '',
+          `/data/${NODE_CERTIFICATE}`,
+        );
+        expect(new X509Certificate(certificate ?? '').checkIP(container?.ip ?? '')).toBe(container?.ip);
+      }
+    });
   },
 );
 
-test.each(['none', 'rdb'] as const)(
+testRows(SHAPES.slice(0, 3))('%s starts again after its network was pruned', async (_, shape, changes) => {
+  const t = await create(shape, changes);
+  await fixture.stopAll(t.id);
+  await pruneNetwork(t);
+  await (await proposeNodeAction(fixture.app, fixture.get(t.id), 'start', [])).run(work());
+  await fixture.expectHealthy(t.id);
+  expect(await keys(t.id)).toBe(KEYS);
+});
+
+testRows<['none' | 'rdb']>([['none'], forRelease(['rdb'])])(
   'a pruned master with persistence %s is a finding, whose repair keeps what only the replica has',
   async (persistence) => {
     const t = await create('replication', { persistence, replicas: 1 });
@@ -245,7 +246,9 @@ describe('if the holder of a shared network is removed while the nodes run', { t
     expect(await keys(t.id)).toBe(KEYS);
   });
 
-  test('those that have their data only in memory are not restarted unasked', async () => {
+  test('those that have their data only in memory are not restarted unasked', {
+    tags: ['release'],
+  }, async () => {
     const t = await withoutHolder({ persistence: 'none' });
     await expect(up(t)).rejects.toThrow(LossRefused);
     expect(fixture.get(t.id).nodes.map(({ container }) => container?.state)).toEqual(

@@ -28,9 +28,7 @@ async function demand(id: string, shape: string): Promise<void> {
 }
 
 onServers('redis:8.0', (image) => {
-  test('cluster: a shard and a replica are added, with the functions of the others', {
-    tags: ['prefer-docker'],
-  }, async () => {
+  test('cluster: a shard and a replica are added, with the functions of the others', async () => {
     const t = await fixture.create(await fixture.spec('cluster', image));
     const code = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
     const [old] = t.nodes;
@@ -78,7 +76,10 @@ onServers('redis:8.0', (image) => {
 });
 
 onServers('redis:8.0', (image) => {
-  test('shards are added with min-replicas-to-write, with and without functions and replicas', async () => {
+  test('shards are added with min-replicas-to-write, with and without functions and replicas', {
+    tags: ['release'],
+    timeout: 180_000,
+  }, async () => {
     const extraConfig = ['min-replicas-to-write 1'];
     const t = await fixture.create(await fixture.spec('cluster', image, { extraConfig }));
     const code = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
@@ -99,10 +100,12 @@ onServers('redis:8.0', (image) => {
         if (master) await fixture.run(master, 'FUNCTION', 'LOAD', 'REPLACE', code);
     }
     await removeTopology(fixture.monitor, t.id, work());
-  }, 180_000);
+  });
 });
 
-test('a new replica follows the chosen master, also one that was created for the shard of another', async () => {
+test('a new replica follows the chosen master, also one that was created for the shard of another', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   const [first, second] = topologyStructure(t).shards;
   const [moved] = first?.replicas ?? [];

@@ -93,8 +93,10 @@ test('what another window has added completely is not removed as unfinished', as
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a window that dies while adding leaves what another can finish, or remove', async () => {
-  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1', { nodeTimeoutMs: 2000 }));
+test('a window that dies while adding leaves what another can finish, or remove', {
+  tags: ['release'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1'));
   await addAndDie(t.id, 'Joining');
   const monitor = await later();
   const seen = monitor.store.get(t.id);
@@ -156,7 +158,7 @@ test('the node with the mark of completeness goes, and the topology stays comple
 });
 
 test('cluster: a removal that is cancelled after draining goes on when it is asked for again', async () => {
-  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 2000 }));
+  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1'));
   const migrations = new Migrations();
   const gone = node(t, (n) => observedRole(n) === 'master');
   const stopping = work((step, cancel) => step.includes('follows') && cancel());

@@ -103,7 +103,9 @@ onEveryServer('valkey/valkey:9.1', (image) => {
 });
 
 // Unlike Valkey, Redis refuses CLUSTER NODES while it loads.
-test('cluster: a master is removed although its shard takes seconds to load the data of its new master', async () => {
+test('cluster: a master is removed although its shard takes seconds to load the data of its new master', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.6'));
   await fill(fixture.monitor, t, 1);
   for (const one of t.nodes) {
@@ -120,7 +122,9 @@ test('cluster: a master is removed although its shard takes seconds to load the 
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('a removal is reported as done even if another node dies before the final checks', async () => {
+test('a removal is reported as done even if another node dies before the final checks', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   const [gone, victim] = t.nodes.filter((n) => observedRole(n) === 'replica');
   if (!gone || !victim) throw new Error('two replicas');
@@ -139,7 +143,9 @@ test('a removal is reported as done even if another node dies before the final c
   expect(fixture.get(t.id).nodes.map(({ name }) => name)).not.toContain(gone.name);
 });
 
-test('if a sentinel refuses the new quorum after a removal, the error gives the command that sets it', async () => {
+test('if a sentinel refuses the new quorum after a removal, the error gives the command that sets it', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', { sentinels: 4, quorum: 3 }));
   const [gone, refusing] = t.nodes.filter((n) => n.intended === 'sentinel');
   if (!gone || !refusing) throw new Error('two sentinels');

@@ -36,7 +36,7 @@ test.for(['replication', 'sentinel', 'cluster'] as const)(
 );
 
 /** `npm run search -- --states --seeds 7 --verbose` shows one of them. */
-test.concurrent.each(SEEDS)(
+test.each(SEEDS)(
   'round %i from a damaged state loses no acknowledged write',
   async (seed) => {
     const { problem, course } = await runState(planState(seed), () => {});

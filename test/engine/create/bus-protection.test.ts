@@ -1,4 +1,6 @@
 // Redis 8.12 opens a cluster bus without TLS only if its configuration allows that, and 8.8 exits on that line.
+// Where `redis:8.12` cannot be pulled, it is Redis 8.8 patched with that one rule (test/lab/images/bus-rule.ts). So these
+// tests are about the rule, and prove nothing else about 8.12.
 import { connect } from 'node:net';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
@@ -32,19 +34,19 @@ describe('a cluster without TLS', () => {
       await deleteBackup(await fixture.engine(), id);
   });
 
-  test('starts on Redis 8.12', async () => {
+  test('starts on a server that protects its bus', async () => {
     await fixture.begin('cluster', NEW, SMALL);
     expect(await fixture.setting(SETTING)).toEqual(['no', 'no']);
   });
 
-  test('grows on Redis 8.12, and takes a new setting', { tags: ['release'] }, async () => {
+  test('grows on such a server, and takes a new setting', { tags: ['release'] }, async () => {
     await fixture.begin('cluster', NEW, { masters: 1, replicasPerMaster: 0 });
     await fixture.apply(only({ replicasPerMaster: 1, maxmemoryMb: 64 }));
     expect(await fixture.setting(SETTING)).toEqual(['no', 'no']);
     expect(await fixture.setting('maxmemory')).toEqual([`${64 * 2 ** 20}`, `${64 * 2 ** 20}`]);
   });
 
-  test('goes from 8.8 to 8.12 with its data', { tags: ['release'] }, async () => {
+  test('goes from 8.8 to such a server with its data', { tags: ['release'] }, async () => {
     await ensureImages([OLD], () => {});
     await fixture.begin('cluster', OLD, SMALL);
     const expectData = await fixture.fill(1);
@@ -72,7 +74,7 @@ describe('a cluster without TLS', () => {
     }
   });
 
-  test('is rebuilt after a prune, when its tag has moved to 8.12', {
+  test('is rebuilt after a prune, when its tag has moved to such a server', {
     tags: ['docker', 'release'],
   }, async () => {
     await ensureImages([OLD], () => {});

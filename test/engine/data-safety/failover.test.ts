@@ -241,9 +241,13 @@ onServers('redis:8.0', (image) => {
       );
       return waiting.length === 2 && s;
     });
-    expect(planFailover(now)).toMatchObject({ kind: 'cannot', promotions: [] });
+    const why = { key: '{0} has not received any data from its master yet' };
+    expect(planFailover(now)).toMatchObject({ kind: 'cannot', why, promotions: [] });
     const [replica] = replicasOf(t);
-    await expect(promote(fixture.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow();
+    await expect(promote(fixture.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow(
+      `${replica?.name} cannot be promoted with the chosen method right now`,
+    );
+    for (const one of replicasOf(t)) expect(await fixture.run(one, 'ROLE')).toContain('slave');
     execFileSync('docker', ['unpause', containerOf(headOf(t)).id]);
     await keepsAll(t);
   });

@@ -66,11 +66,11 @@ beforeAll(async () => {
     ),
     start('self', 'redis:7.0', 'redis-server', ...options('self'), ...OPEN),
     start('strange', IMAGE, 'redis-server', ...options('strange'), ...CA, ...OPEN, ...passwords),
-    // What it needs it has read by the time that the key goes.
+    // The link leads to the key only for the server, so no monitor can ever read it, not even that of another test.
     start(
       'keyless',
       ...inShell(
-        `cp /tls/server.key /dev/shm/gone.key && exec redis-server ${[...options('server', '/dev/shm/gone.key'), ...CA].join(' ')} --requirepass "${PASSWORD}"`,
+        `ln -s /proc/self/fd/9 /dev/shm/gone.key && exec redis-server ${[...options('server', '/dev/shm/gone.key'), ...CA].join(' ')} --requirepass "${PASSWORD}" 9</tls/server.key`,
       ),
     ),
     // Neither command nor file tells that it speaks TLS.
@@ -78,9 +78,8 @@ beforeAll(async () => {
   ]);
   for (const name of ['m', 'strange', 'keyless', 'hidden', 'self'])
     await hand.until(`${name} listens`, async () => /PONG|NOAUTH|AUTH/.test(await cli(name, 'PING')));
-  await hand.docker('exec', hand.name('keyless'), 'rm', '/dev/shm/gone.key');
   await hand.until('it follows', async () => /link_status:up/.test(await cli('r', 'INFO', 'replication')));
-  await cli('strange', 'CONFIG', 'RESETSTAT');
+  for (const name of ['strange', 'keyless']) await cli(name, 'CONFIG', 'RESETSTAT');
   await hand.discover();
 }, 90_000);
 
@@ -136,12 +135,12 @@ test('what cannot be trusted, or spoken to, is shown with the reason, and told n
   expect(sentence('keyless')).toMatch(
     /^.* requires client certificates, but its certificate or key could not be read: cat: .*\/dev\/shm\/gone\.key.*: No such file or directory\. Restore/,
   );
-  // The one AUTH is that of the question. The keyless server is not counted: it admits nobody without the key, but the
-  // monitor of another test may have read the key before it was deleted.
-  expect([...(await told('strange'))].sort()).toEqual([
-    ['auth', 1],
-    ['config|resetstat', 1],
-  ]);
+  // The one AUTH is that of the question.
+  for (const name of ['strange', 'keyless'])
+    expect([...(await told(name))].sort(), name).toEqual([
+      ['auth', 1],
+      ['config|resetstat', 1],
+    ]);
 });
 
 test('one of whose TLS nothing tells is found by its greeting', () => {
@@ -149,6 +148,7 @@ test('one of whose TLS nothing tells is found by its greeting', () => {
 });
 
 test('a key that can be read again lets us in', async () => {
+  await hand.docker('exec', hand.name('keyless'), 'rm', '/dev/shm/gone.key');
   await hand.docker('exec', hand.name('keyless'), 'cp', '/tls/server.key', '/dev/shm/gone.key');
   monitor.attention('test', hand.of('keyless').id);
   await hand.until(

@@ -92,7 +92,7 @@ testRows<[Shape, string]>([
   },
 );
 
-test('the docker run lines of a report start cluster nodes on Redis 8.12', {
+test('the docker run lines of a report start cluster nodes that protect their bus', {
   tags: ['docker', 'release'],
 }, async () => {
   await ensureImages(['redis:8.12'], () => {});

@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { buildSync } from 'esbuild';
 import { listTopologyContainers } from '../src/docker/containers';
 import { LABEL } from '../src/docker/labels';
 import { listTopologyVolumes } from '../src/docker/volumes';
 import { removeByLabel } from '../src/operations/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
+import { bundleEngine } from '../test/built-in/own-engine';
 import { Fixture } from '../test/fixtures/fixture';
 import { useBuiltInEngine } from '../test/lab/built-in-engine';
 import { findEngine } from '../test/lab/engine';
@@ -15,7 +15,7 @@ import { buildExtension } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
 import { withLock } from '../test/lab/lock';
-import { cacheDir, projectDir, resultsDir } from '../test/lab/paths';
+import { cacheDir, resultsDir } from '../test/lab/paths';
 import { type Say, timedSay } from '../test/lab/say';
 import { requireRoot } from '../test/lab/unavailable';
 import { runChanges } from '../test/search/change-round';
@@ -212,7 +212,10 @@ live(async (atEnd, ending) => {
   // A separate engine, so that tests and other topologies are not slowed down.
   return withLock('search-engine', async () => {
     const docker = { ...process.env };
-    const engine = await useBuiltInEngine(join(cacheDir, 'search-engine'), bundledEngine());
+    const engine = await useBuiltInEngine(
+      join(cacheDir, 'search-engine'),
+      bundleEngine(join(cacheDir, 'search-engine.cjs')),
+    );
     atEnd(() => engine.stop());
     try {
       await removeRemains();
@@ -223,14 +226,6 @@ live(async (atEnd, ending) => {
     }
   });
 });
-
-/** The engine forks for most requests, which costs less in a small process than under tsx. @returns its command */
-function bundledEngine(): string[] {
-  const outfile = join(cacheDir, 'search-engine.cjs');
-  const entryPoints = [join(projectDir, 'src', 'built-in-engine', 'main.ts')];
-  buildSync({ entryPoints, outfile, bundle: true, platform: 'node' });
-  return [process.execPath, '--max-semi-space-size=2', outfile];
-}
 
 /** Removes the topologies that a killed search left behind. */
 async function removeRemains(): Promise<void> {

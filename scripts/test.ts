@@ -1,4 +1,4 @@
-// `npm test -- [tier…] [filter…] [-t title] [--changed [REF]] [--shard I/N] [--failed] [--list] [--verbose]`
+// `npm test -- [tier…] [filter…] [options]`: test/README.md lists the options.
 import { mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { chosenImage } from '../test/lab/chosen-image';
@@ -11,7 +11,9 @@ import { readArguments, type TestArguments } from './test/arguments';
 import { changedFiles } from './test/changed-files';
 import { longTestsOf } from './test/features';
 import { History } from './test/history';
-import { filesOf, type Job, planJobs, withLongTests } from './test/plan';
+import { failOnOmissions } from './test/omissions';
+import { type Job, planJobs, withLongTests } from './test/plan';
+import { WORKERS } from './test/projects';
 import { Setup } from './test/setup';
 import { shardOf } from './test/shards';
 import { counts, type Outcome, summary } from './test/summary';
@@ -24,16 +26,24 @@ async function chooseJobs(args: TestArguments, say: Say): Promise<Job[]> {
   if (args.failed && !again)
     throw new Error('There is no earlier run. Run the tests without --failed first.');
   // The chosen image is on Docker only.
-  const jobs = planJobs(args, canInstallPackages() && chosenImage() === undefined, again);
+  const hasBuiltIn = canInstallPackages() && chosenImage() === undefined;
+  const jobs = planJobs(args, hasBuiltIn, again);
   if (args.shard) return shardOf(jobs, args.shard);
   if (!args.changed) return jobs;
   const { ref, files } = await changedFiles(args.changed.ref);
   const paths = [...new Set(files.flatMap(longTestsOf))].sort();
   say(`files that differ from ${ref}: ${files.length}; long tests: ${paths.join(' ') || 'none'}`);
-  return withLongTests(jobs, paths);
+  // Further server versions would triple the time, and seldom differ.
+  process.env.LAB_SERVERS ??= 'one';
+  return withLongTests(args, hasBuiltIn, paths);
 }
 
-async function runTier(tier: Tier, context: TierContext, setup: Setup): Promise<Outcome> {
+async function runTier(
+  tier: Tier,
+  context: TierContext,
+  setup: Setup,
+  mayLack: readonly string[] | undefined,
+): Promise<Outcome> {
   let start: number | undefined;
   let result: TierResult;
   try {
@@ -45,14 +55,16 @@ async function runTier(tier: Tier, context: TierContext, setup: Setup): Promise<
     if (isUnavailable(error)) {
       result = { ...NO_TESTS, notRun: [{ why: message }] };
     } else {
-      console.log(`FAILED ${tier.name}\n${message}`);
+      console.log(`FAILED ${tier.id}\n${message}`);
       result = { ...NO_TESTS, failures: [{ message }] };
     }
   }
-  context.say(`${tier.name}: ${counts([result])}`);
+  if (mayLack) result = failOnOmissions(result, mayLack);
+  context.say(`${tier.id}: ${counts([result])}`);
   return {
     ...result,
     tier: tier.name,
+    on: tier.on,
     set: context.options.set,
     seconds: start === undefined ? 0 : (performance.now() - start) / 1000,
   };
@@ -66,8 +78,8 @@ live(async (atEnd, ending) => {
   const jobs = await chooseJobs(args, say);
   if (args.list) {
     for (const job of jobs)
-      for (const file of job.filters.length > 0 ? job.filters : (filesOf(job) ?? ['']))
-        console.log(`${job.set} ${job.tier.name} ${file}`.trim());
+      for (const file of job.filters.length > 0 ? job.filters : [''])
+        console.log(`${job.set} ${job.tier.id} ${file}`.trim());
     return 0;
   }
   if (jobs.length === 0 && (failed || shard)) {
@@ -75,12 +87,12 @@ live(async (atEnd, ending) => {
     return 0;
   }
   if (!failed && filters.length === 0 && title === undefined)
-    for (const job of jobs) new History(resultsDir, job.set).begin(job.tier.name, job.filters);
+    for (const job of jobs) new History(resultsDir, job.set).begin(job.tier.id, job.filters);
 
   let lastWords = '';
   // Registered first, so it runs last: the summary then follows the messages of an engine being stopped.
   atEnd(async () => void (lastWords && console.log(lastWords)));
-  say(`running ${[...new Set(jobs.map(({ tier }) => tier.name))].join(', ')}`);
+  say(`running ${[...new Set(jobs.map(({ tier }) => tier.id))].join(', ')}`);
   const setup = new Setup(say);
   atEnd(() => setup.dispose());
   await setup.run.removeLeftovers();
@@ -90,26 +102,34 @@ live(async (atEnd, ending) => {
   // Many tests start the command line or an editor, which are large bundles.
   const env = { ...setup.run.env, NODE_COMPILE_CACHE: join(setup.run.env.TMPDIR ?? '', 'compile-cache') };
 
-  const runInOrder = async (sequence: readonly Tier[]): Promise<Outcome[]> => {
+  const runInOrder = async (lane: readonly Tier[], workers: number): Promise<Outcome[]> => {
     const outcomes: Outcome[] = [];
-    for (const { tier, ...options } of jobs.filter((job) => sequence.includes(job.tier))) {
+    for (const { tier, ...options } of jobs.filter((job) => lane.includes(job.tier))) {
       ending.throwIfAborted();
-      const outcome = await runTier(tier, { options, env, verbose, say }, setup);
-      const isWhole = options.filters.length === 0;
+      const outcome = await runTier(
+        tier,
+        { options: { ...options, workers }, env, verbose, say },
+        setup,
+        args.mayLack,
+      );
+      const isWhole = options.filters.length === 0 && !options.except;
       // A run of single tests says nothing about their files.
       if (title === undefined && !ending.aborted) {
         const history = new History(resultsDir, options.set);
-        history.record(tier.name, outcome, isWhole || failed);
-        if (isWhole) history.recordTierTime(tier.name, outcome.seconds);
+        history.record(tier.id, outcome, isWhole || failed);
+        if (isWhole) history.recordTierTime(tier.id, outcome.seconds);
       }
       outcomes.push(outcome);
     }
     return outcomes;
   };
   const outcomes: Outcome[] = [];
-  const isLong = jobs.some((job) => job.tier.name === 'servers' && job.set !== 'core');
-  for (const sequences of isLong ? LONG_STAGES : STAGES) {
-    outcomes.push(...(await Promise.all(sequences.map(runInOrder))).flat());
+  const isLong = jobs.some((job) => job.tier.name === 'engine' && job.set !== 'core');
+  for (const stage of isLong ? LONG_STAGES : STAGES) {
+    const lanes = stage.filter((lane) => jobs.some((job) => lane.includes(job.tier)));
+    // The first lane has the most work, and gets the worker that is left over.
+    const shareOf = (index: number): number => Math.max(1, Math.ceil((WORKERS - index) / lanes.length));
+    outcomes.push(...(await Promise.all(lanes.map((lane, i) => runInOrder(lane, shareOf(i))))).flat());
     ending.throwIfAborted();
   }
   say(`the time of each file is in ${relative(projectDir, new History(resultsDir, set).timesFile)}`);

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import type { Wanted } from './plan';
 import { parseShard, type Shard } from './shards';
 import { TIERS } from './tier';
-import { TEST_SETS } from './tier-run';
+import { ENGINES, TEST_SETS } from './tier-run';
 
 export interface TestArguments extends Wanted {
   readonly failed: boolean;
@@ -12,6 +12,8 @@ export interface TestArguments extends Wanted {
   /** With --changed: what to compare with, if that was given. */
   readonly changed: { readonly ref: string | undefined } | undefined;
   readonly shard: Shard | undefined;
+  /** With --strict: parts of the reasons for which a test may be left out. */
+  readonly mayLack: readonly string[] | undefined;
 }
 
 const isTier = (word: string): boolean => TIERS.some(({ name }) => name === word);
@@ -28,6 +30,7 @@ export function readArguments(words: readonly string[]): TestArguments {
     }),
     options: {
       ...{ set: string, changed: string, shard: string, title: { ...string, short: 't' } },
+      ...{ on: string, strict: flag, 'may-lack': { ...string, multiple: true } },
       ...{ failed: flag, verbose: flag, list: flag },
     },
     allowPositionals: true,
@@ -35,6 +38,9 @@ export function readArguments(words: readonly string[]): TestArguments {
   const { title, failed, verbose, list, changed, shard } = values;
   const set = TEST_SETS.find((one) => one === (values.set ?? 'core'));
   if (!set) throw new Error(`--set must be one of ${TEST_SETS.join(', ')}.`);
+  const on = ENGINES.find((one) => one === values.on);
+  if (values.on !== undefined && !on) throw new Error(`--on must be one of ${ENGINES.join(', ')}.`);
+  if (values['may-lack'] && !values.strict) throw new Error('--may-lack needs --strict.');
   const filters = positionals.filter((word) => !isTier(word));
   const choosers = Object.entries({ failed, changed: changed !== undefined, shard: shard !== undefined })
     .filter(([, isGiven]) => isGiven)
@@ -44,7 +50,8 @@ export function readArguments(words: readonly string[]): TestArguments {
   if (changed !== undefined && set !== 'core')
     throw new Error('--changed adds long tests to `npm test`. Run `npm test -- --changed`.');
   return {
-    ...{ set, named: positionals.filter(isTier), filters, title, failed, verbose, list },
+    ...{ set, named: positionals.filter(isTier), on, filters, title, failed, verbose, list },
+    mayLack: values.strict ? (values['may-lack'] ?? []) : undefined,
     changed: changed === undefined ? undefined : { ref: changed || undefined },
     shard: shard === undefined ? undefined : parseShard(shard),
   };

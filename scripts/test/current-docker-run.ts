@@ -14,7 +14,7 @@ export async function runOnCurrentDocker(
   try {
     await prepareOfflineEngine((image) => copyImage(image, docker.host), say);
     const env = { DOCKER_HOST: docker.host, LAB_ENGINE: 'current-docker' };
-    return await startTier('current-docker', options, send, {
+    return await startTier('engine-current-docker', options, send, {
       env,
       output: 'inherit',
       wrapper: docker.enter,

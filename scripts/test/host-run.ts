@@ -1,6 +1,8 @@
+import { rmSync } from 'node:fs';
 import { runHostSuites } from '../../test/lab/editor/host';
 import type { EditorVersion } from '../../test/lab/editor/install';
 import { hostTests } from '../../test/lab/paths';
+import { beginLog, logFileOf } from '../../test/lab/test-log';
 import {
   NO_TESTS,
   type TestFailure,
@@ -23,7 +25,9 @@ export async function runHost(
   send: (message: TierMessage) => void,
 ): Promise<TierResult> {
   // Mocha has no tags, so they are part of the title.
-  const skip = set === 'core' ? '@all' : undefined;
+  const skip = set === 'core' ? '@long' : undefined;
+  const logFile = logFileOf('host', 'suites');
+  beginLog(logFile);
   const failures: TestFailure[] = [];
   let passed = 0;
   for (const editor of EDITORS[set]) {
@@ -35,5 +39,6 @@ export async function runHost(
     failures.push(...results.failed, ...results.pending.map((title) => ({ title, message: 'skipped' })));
     passed += results.passed.length;
   }
+  if (failures.length === 0) rmSync(logFile, { force: true });
   return { ...NO_TESTS, passed, failures };
 }

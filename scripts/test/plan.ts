@@ -1,11 +1,15 @@
+import { globSync } from 'node:fs';
+import { projectDir } from '../../test/lab/paths';
 import type { FailedByTier } from './history';
-import { filesFor, selectionFor } from './selection';
+import { PROJECT_FILES } from './projects';
 import { TIERS, type Tier } from './tier';
-import type { TierOptions } from './tier-run';
+import type { EngineName, TierOptions } from './tier-run';
 
-export interface Wanted extends Omit<TierOptions, 'withServers'> {
+export interface Wanted extends Pick<TierOptions, 'set' | 'filters' | 'title'> {
   /** Names of tiers; empty: all tiers of the set. */
   readonly named: readonly string[];
+  /** The one engine for `engine` and `journey`; undefined: the built-in engine and Docker share their tests. */
+  readonly on: EngineName | undefined;
 }
 
 /** One run of one tier. */
@@ -13,57 +17,55 @@ export interface Job extends TierOptions {
   readonly tier: Tier;
 }
 
-/** The files that a job covers, unless it has filters; undefined if its tier cannot be divided by files. */
-export const filesOf = (job: Job): string[] | undefined =>
-  job.tier.project && filesFor(job.tier.project, selectionFor(job.tier.project, job));
+/** All files of a job's tier, sorted, with forward slashes; undefined if it cannot be divided by files. */
+export const filesOf = ({ tier }: Job): string[] | undefined =>
+  tier.project &&
+  globSync(PROJECT_FILES[tier.project], { cwd: projectDir })
+    .map((file) => file.replaceAll('\\', '/'))
+    .sort();
+
+const isOtherEngine = (on: EngineName | undefined): boolean => on === 'current-docker' || on === 'podman';
 
 /**
  * What to run, in the order of the tiers.
- * @param hasServers whether the tier `servers` can run on this machine
+ * @param hasBuiltIn whether the built-in engine can take its share on this machine
  * @param again with --failed: what has to run again
  */
 export function planJobs(
-  { set, named, filters, title }: Wanted,
-  hasServers: boolean,
+  { set, named, on, filters, title }: Wanted,
+  hasBuiltIn: boolean,
   again?: FailedByTier,
 ): Job[] {
-  const isWanted = ({ name, sets, selects }: Tier): boolean => {
-    if (again) return name in again && (named.length === 0 || named.includes(name));
-    if (named.length > 0) return named.includes(name);
-    if (set !== 'all' && !sets.includes(set)) return false;
-    // `engine` then runs these tests.
-    if (name === 'servers' && (!hasServers || (set === 'core' && title !== undefined))) return false;
-    // `journey` then runs these.
-    if (name === 'journey-built-in' && (!hasServers || set === 'core')) return false;
-    return filters.length > 0 ? selects === 'files' : title === undefined || selects !== 'nothing';
+  const isShared = hasBuiltIn && on === undefined;
+  const isWanted = (tier: Tier): boolean => {
+    if (named.length > 0 && !named.includes(tier.name)) return false;
+    if (on !== undefined && tier.on !== undefined && tier.on !== on) return false;
+    if (again) return tier.id in again;
+    const isInSet = set === 'all' || tier.sets.includes(set);
+    if (on === undefined && tier.on === 'built-in' && !hasBuiltIn) return false;
+    if (on === undefined && isOtherEngine(tier.on) && !isInSet) return false;
+    if (named.length > 0) return true;
+    if (!isInSet && !(isOtherEngine(on) && tier.on === on)) return false;
+    return filters.length > 0 ? tier.selects === 'files' : title === undefined || tier.selects !== 'nothing';
   };
-  const tiers = TIERS.filter(isWanted);
-  // `npm test -- engine` runs the whole core on Docker.
-  const withServers = hasServers && (set !== 'core' || tiers.some(({ name }) => name === 'servers'));
-  const sharesJourneys = tiers.some(({ name }) => name === 'journey-built-in');
-  return tiers
-    .map((tier): Job => {
-      const files = again?.[tier.name] ?? filters;
-      const shares = tier.name === 'journey' ? sharesJourneys : withServers;
-      return { tier, set, title, withServers: shares, filters: files === 'all' ? [] : files };
-    })
-    .filter((job) => job.filters.length > 0 || filesOf(job)?.length !== 0);
+  return TIERS.filter(isWanted).map((tier): Job => {
+    const files = again?.[tier.id] ?? filters;
+    return { tier, set, title, isShared, filters: files === 'all' ? [] : files };
+  });
 }
 
 /**
- * Runs some files as in the merge set, and the others as before.
+ * Runs every test of some files, whatever its set, and the other files as `wanted` says.
  * @param paths beginnings of the paths of test files
  */
-export function withLongTests(jobs: readonly Job[], paths: readonly string[]): Job[] {
+export function withLongTests(wanted: Wanted, hasBuiltIn: boolean, paths: readonly string[]): Job[] {
   const isLong = (file: string): boolean => paths.some((path) => file.startsWith(path));
-  return jobs.flatMap((job) => {
-    const long: Job = { ...job, set: 'merge' };
-    const [coreFiles, longFiles] = [filesOf(job), filesOf(long)];
-    if (!coreFiles || !longFiles) return isLong(`test/${job.tier.name}/`) ? long : job;
-    const parts = [
-      { ...job, filters: coreFiles.filter((file) => !isLong(file)) },
-      { ...long, filters: longFiles.filter(isLong) },
-    ];
-    return parts.filter(({ filters }) => filters.length > 0);
+  const core = planJobs(wanted, hasBuiltIn);
+  return planJobs({ ...wanted, set: 'merge' }, hasBuiltIn).flatMap((long): Job[] => {
+    const quick = core.filter(({ tier }) => tier === long.tier);
+    const files = filesOf(long)?.filter(isLong);
+    if (!files) return isLong(`test/${long.tier.name}/`) ? [long] : quick;
+    if (files.length === 0) return quick;
+    return [...quick.map((job) => ({ ...job, except: files })), { ...long, set: 'all', filters: files }];
   });
 }

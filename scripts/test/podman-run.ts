@@ -14,7 +14,7 @@ export async function runOnPodman(
     say(`Podman ${await podman.version()} is running`);
     await prepareOfflineEngine((image) => podman.addImage(image), say);
     const env = { DOCKER_HOST: podman.host, LAB_ENGINE: 'podman' };
-    return await startTier('podman', options, send, { env, output: 'inherit', wrapper: podman.enter });
+    return await startTier('engine-podman', options, send, { env, output: 'inherit', wrapper: podman.enter });
   } finally {
     await podman.dispose();
   }

@@ -1,5 +1,6 @@
 import { filesOf, type Job } from './plan';
 import type { TestSet } from './tier-run';
+import core from './times/core.json';
 import merge from './times/merge.json';
 import release from './times/release.json';
 
@@ -13,7 +14,7 @@ export interface Shard {
 export type Times = Readonly<Record<string, number>>;
 
 const RECORDED: Readonly<Record<TestSet, readonly Times[]>> = {
-  core: [merge],
+  core: [core],
   merge: [merge],
   release: [release],
   all: [merge, release],
@@ -32,20 +33,24 @@ export function parseShard(words: string): Shard {
   return { index, count };
 }
 
+/** How long a file took in a run of this set; 0 if it is new. */
+export const recordedSeconds = (set: TestSet, tier: string, file: string): number =>
+  sum(RECORDED[set].map((times) => times[`${tier} ${file}`] ?? 0));
+
 /** How long a file, or else the whole job, adds to a run. Files of a tier overlap, so each counts only in part. */
 export function secondsOf({ tier, set }: Job, file?: string): number {
-  const recorded = RECORDED[set].filter((times) => tier.name in times);
+  const recorded = RECORDED[set].filter((times) => tier.id in times);
   if (recorded.length === 0) return DEFAULT_SECONDS;
   return sum(
     recorded.map((times) => {
-      const whole = times[tier.name] ?? 0;
+      const whole = times[tier.id] ?? 0;
       const files = Object.entries(times).flatMap(([key, seconds]) =>
-        key.startsWith(`${tier.name} `) ? seconds : [],
+        key.startsWith(`${tier.id} `) ? seconds : [],
       );
       if (file === undefined) return whole;
       if (files.length === 0) return DEFAULT_SECONDS;
-      // A new file counts as an average one.
-      const own = times[`${tier.name} ${file}`] ?? sum(files) / files.length;
+      // Most files without a time have no test in this set.
+      const own = times[`${tier.id} ${file}`] ?? 0;
       return (own / (sum(files) || 1)) * whole;
     }),
   );

@@ -1,11 +1,15 @@
 import { formatTable } from '../../test/lab/table';
-import { commandFor, type TestFailure, type TestSet, type TierResult } from './tier-run';
+import { commandFor, type EngineName, type TestFailure, type TestSet, type TierResult } from './tier-run';
 
 export interface Outcome extends TierResult {
   readonly tier: string;
+  /** Given if the tier runs on several engines. */
+  readonly on?: EngineName | undefined;
   readonly set: TestSet;
   readonly seconds: number;
 }
+
+const labelOf = ({ tier, on }: Outcome): string => (on ? `${tier} on ${on}` : tier);
 
 /** Such as "12 passed, 0 failed, 1 not run". */
 export function counts(results: readonly TierResult[]): string {
@@ -19,22 +23,22 @@ export function counts(results: readonly TierResult[]): string {
 export function summary(outcomes: readonly Outcome[]): string {
   const isMixed = new Set(outcomes.map(({ set }) => set)).size > 1;
   const rows = outcomes.map((o) => [
-    isMixed && o.set !== 'core' ? `${o.tier} (long)` : o.tier,
+    `${labelOf(o)}${isMixed && o.set !== 'core' ? ' (long)' : ''}`,
     o.passed,
     o.failures.length,
     o.notRun.length,
     Math.round(o.seconds),
   ]);
-  const reasons = outcomes.flatMap(({ tier, notRun }) =>
-    notRun.map(({ what, why }) => [tier, what, why].filter(Boolean).join(': ')),
+  const reasons = outcomes.flatMap((outcome) =>
+    outcome.notRun.map(({ what, why }) => [labelOf(outcome), what, why].filter(Boolean).join(': ')),
   );
   const notRun = [...Map.groupBy(reasons, String)].map(
     ([reason, { length }]) => `not run: ${reason}${length > 1 ? ` (${length} tests)` : ''}`,
   );
-  const failed = outcomes.flatMap(({ tier, set, failures }) =>
-    failures.flatMap((failure) => [
-      `failed: ${[tier, failure.file, failure.title, failure.message.trim().split('\n', 1)[0]].filter(Boolean).join(': ')}`,
-      `        again: ${commandFor(set)} ${selection(tier, failure)}`,
+  const failed = outcomes.flatMap((outcome) =>
+    outcome.failures.flatMap((failure) => [
+      `failed: ${[labelOf(outcome), failure.file, failure.title, failure.message.trim().split('\n', 1)[0]].filter(Boolean).join(': ')}`,
+      `        again: ${commandFor(outcome.set)} ${selection(outcome, failure)}`,
     ]),
   );
   for (const set of new Set(outcomes.filter((one) => one.failures.length > 0).map((one) => one.set)))
@@ -43,11 +47,11 @@ export function summary(outcomes: readonly Outcome[]): string {
   return ['', table, '', ...notRun, ...failed, counts(outcomes)].join('\n');
 }
 
-function selection(tier: string, { file, title = '' }: TestFailure): string {
+function selection({ tier, on }: Outcome, { file, title = '' }: TestFailure): string {
   // Any part of a title selects the test. Take the longest that sh, cmd and PowerShell all leave alone in double quotes.
   const [part] = title
     .split(/["“”$`\\!%]/)
     .map((one) => one.replace(/^[-\s]+/, ''))
     .sort((a, b) => b.length - a.length);
-  return [tier, file, part && `-t "${part}"`].filter(Boolean).join(' ');
+  return [tier, on && `--on ${on}`, file, part && `-t "${part}"`].filter(Boolean).join(' ');
 }

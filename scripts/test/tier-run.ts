@@ -20,6 +20,8 @@ export interface NotRun {
   /** The test's file; undefined for the whole tier. */
   readonly what?: string;
   readonly why: string;
+  /** It is tagged for another operating system. */
+  readonly isForOtherSystem?: boolean;
 }
 
 /**
@@ -33,14 +35,21 @@ export type TestSet = (typeof TEST_SETS)[number];
 export const commandFor = (set: TestSet): string =>
   set === 'core' ? 'npm test --' : `npm run test:${set} --`;
 
+export const ENGINES = ['docker', 'built-in', 'current-docker', 'podman'] as const;
+export type EngineName = (typeof ENGINES)[number];
+
 export interface TierOptions {
   /** Parts of file names; empty: all files. */
   readonly filters: readonly string[];
+  /** Files that another job runs. */
+  readonly except?: readonly string[];
   /** Run only tests whose title contains this; undefined: all. */
   readonly title: string | undefined;
   readonly set: TestSet;
-  /** Whether a tier on the built-in engine runs its share of these tests, so that the tier on Docker does not. */
-  readonly withServers: boolean;
+  /** Whether the built-in engine and Docker each run their share of these tests. */
+  readonly isShared: boolean;
+  /** The most files that may run at once, beside another tier. */
+  readonly workers?: number;
 }
 
 /** What the process of a tier reports. */

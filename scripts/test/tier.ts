@@ -1,12 +1,17 @@
 import { projectDir } from '../../test/lab/paths';
 import { tryRun } from '../../test/lab/run';
-import type { Project } from './selection';
+import type { Project } from './projects';
 import type { Need } from './setup';
 import { runInProcess, type TierContext } from './tier-process';
-import { NO_TESTS, type TestSet, type TierResult } from './tier-run';
+import { type EngineName, NO_TESTS, type TestSet, type TierResult } from './tier-run';
 
+/** A folder of test/, on one engine if it runs on several, or a static check. */
 export interface Tier {
+  /** By which it is asked for. */
   readonly name: string;
+  readonly on?: EngineName;
+  /** Unique: the name, with any engine but Docker. */
+  readonly id: string;
   readonly needs: readonly Need[];
   /** What a part of it can be selected by: files and titles, titles only, or nothing, if it is a single check. */
   readonly selects: 'files' | 'titles' | 'nothing';
@@ -17,90 +22,73 @@ export interface Tier {
   run(context: TierContext): Promise<TierResult>;
 }
 
-const PASSED: TierResult = { ...NO_TESTS, passed: 1 };
+const ALWAYS = ['core', 'merge', 'release'] as const;
+const LONG = ['merge', 'release'] as const;
+const RELEASE = ['release'] as const;
 
 /** A tier that is the npm script of the same name. */
 const script = (name: string): Tier => ({
-  name,
-  needs: [],
-  selects: 'nothing',
-  sets: ['core', 'merge'],
+  ...{ name, id: name, needs: [], selects: 'nothing', sets: ['core', 'merge'] },
   run: async () => {
     const limits = { timeoutMs: 5 * 60_000, cwd: projectDir };
     const { code, trouble, stdout, stderr } = await tryRun('npm', ['run', '--silent', name], limits);
     if (code !== 0) throw new Error(`${trouble ?? `exit status ${code}`}\n${stdout}${stderr}`);
-    return PASSED;
+    return { ...NO_TESTS, passed: 1 };
   },
 });
 
-const inProcess = (name: string, ...needs: Need[]): Tier => ({
-  name,
-  needs,
-  selects: 'files',
-  sets: ['core', 'merge', 'release'],
-  run: (context) => runInProcess(name, context),
-});
+function tests(name: Project, sets: readonly TestSet[], needs: readonly Need[], on?: EngineName): Tier {
+  const id = on === undefined || on === 'docker' ? name : `${name}-${on}`;
+  const project = on === 'built-in' ? (id as Project) : name;
+  return {
+    ...{ name, id, needs, selects: 'files', sets, project, ...(on && { on }) },
+    run: (context) => runInProcess(id, context),
+  };
+}
 
-const tests = (project: Project, ...needs: Need[]): Tier => ({ ...inProcess(project, ...needs), project });
+const DOCKER: readonly Need[] = ['dist', 'engine', 'images'];
+const BUILT_IN: readonly Need[] = ['apt', 'dist'];
+const EDITOR: readonly Need[] = ['vsix', 'chromium', 'editor'];
 
-const forRelease = (tier: Tier): Tier => ({ ...tier, sets: ['release'] });
+const lint = script('lint');
+const types = script('types');
+const unit = tests('unit', ALWAYS, ['dist']);
+const page = tests('page', ALWAYS, ['chromium']);
+// It gets its own editor: the desktop one where there is a screen.
+const host: Tier = {
+  ...{ name: 'host', id: 'host', needs: DOCKER, selects: 'titles', sets: ALWAYS },
+  run: (context) => runInProcess('host', context),
+};
+const engineBuiltIn = tests('engine', ALWAYS, BUILT_IN, 'built-in');
+const engine = tests('engine', ALWAYS, DOCKER, 'docker');
+const currentDocker = tests('engine', RELEASE, ['apt', 'docker', ...DOCKER], 'current-docker');
+const podman = tests('engine', RELEASE, ['apt', 'docker', ...DOCKER], 'podman');
+const journeyBuiltIn = tests('journey', LONG, [...BUILT_IN, ...EDITOR], 'built-in');
+const journey = tests('journey', LONG, [...DOCKER, ...EDITOR], 'docker');
+const builtIn = tests('built-in', LONG, [...BUILT_IN, ...EDITOR]);
+const start = tests('start', LONG, ['engine', 'images', 'chromium', 'editor']);
+const endurance = tests('endurance', RELEASE, ['engine', 'images']);
+const windows = tests('windows', RELEASE, ['engine', 'images']);
 
-/** Tiers that run one after another. */
-type TierSequence = readonly Tier[];
+/** Stages run one after another. The lanes of a stage run side by side and share the workers; a lane's tiers run in order. */
+export type Stages = readonly (readonly (readonly Tier[])[])[];
 
-/** Stages run one after another, and the sequences of a stage side by side. What fails soonest comes first. */
-export const STAGES: readonly (readonly TierSequence[])[] = [
-  [
-    [script('lint')],
-    [script('types')],
-    // `needs` does the build, so at this point it has already succeeded.
-    [
-      {
-        name: 'build',
-        needs: ['dist'],
-        selects: 'nothing',
-        sets: ['core', 'merge'],
-        run: async () => PASSED,
-      },
-    ],
-  ],
-  [[tests('unit', 'dist'), tests('page', 'chromium')]],
-  // These tests mostly wait for servers. The sequences use different engines, so neither sees the topologies of the other.
-  [
-    [
-      tests('built-in', 'apt', 'dist', 'vsix', 'chromium', 'editor'),
-      tests('servers', 'apt', 'dist'),
-      tests('journey-built-in', 'apt', 'dist', 'vsix', 'chromium', 'editor'),
-    ],
-    [
-      // It gets its own editor: the desktop one where there is a screen.
-      { ...inProcess('host', 'dist', 'engine', 'images'), selects: 'titles' },
-      tests('engine', 'dist', 'engine', 'images'),
-      tests('journey', 'dist', 'vsix', 'engine', 'images', 'chromium', 'editor'),
-    ],
-  ],
+const QUICK_STAGES: Stages = [[[lint], [types]], [[unit, page]]];
+
+const LAST_STAGES: Stages = [
+  // The lanes use different engines, so neither sees the topologies of the other.
+  [[builtIn, journeyBuiltIn], [journey]],
   // Alone, because it builds anew what the other tiers run.
-  [[{ ...tests('start', 'engine', 'images', 'chromium', 'editor'), sets: ['merge', 'release'] }]],
-  // Endurance runs next to an engine of its own: most of its ten minutes are spent waiting.
-  [
-    [forRelease(tests('endurance', 'engine', 'images'))],
-    [forRelease(tests('current-docker', 'apt', 'dist', 'engine', 'docker', 'images'))],
-  ],
-  [
-    [
-      forRelease(tests('podman', 'apt', 'dist', 'engine', 'docker', 'images')),
-      forRelease(tests('windows', 'engine', 'images')),
-    ],
-  ],
+  [[start]],
+  // Most of its ten minutes are spent waiting.
+  [[endurance], [currentDocker]],
+  [[podman, windows]],
 ];
 
-/** Their long tests keep two cores busy. Beside another tier, operations would time out. */
-const HEAVY = ['servers', 'engine'];
+/** What fails soonest comes first. */
+export const STAGES: Stages = [...QUICK_STAGES, [[engineBuiltIn], [host, engine]], ...LAST_STAGES];
 
-/** {@link STAGES} for a run with long tests on real servers: each heavy tier is a stage of its own. */
-export const LONG_STAGES: typeof STAGES = STAGES.flatMap((sequences) => [
-  sequences.map((sequence) => sequence.filter(({ name }) => !HEAVY.includes(name))),
-  ...sequences.flat().flatMap((tier) => (HEAVY.includes(tier.name) ? [[[tier]]] : [])),
-]);
+/** For a run with long tests on servers, which have enough files for all workers. */
+export const LONG_STAGES: Stages = [...QUICK_STAGES, [[engineBuiltIn, host, engine]], ...LAST_STAGES];
 
 export const TIERS: readonly Tier[] = STAGES.flat(2);

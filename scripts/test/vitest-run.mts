@@ -1,24 +1,41 @@
-import { type Reporter, startVitest, type TestCase, type TestModule, type TestSuite } from 'vitest/node';
+import { existsSync, rmSync } from 'node:fs';
+import { relative } from 'node:path';
+import {
+  BaseSequencer,
+  createVitest,
+  type Reporter,
+  type TestCase,
+  type TestModule,
+  type TestSpecification,
+  type TestSuite,
+} from 'vitest/node';
 import { isBuiltIn } from '../../test/lab/built-in-engine';
 import { projectDir } from '../../test/lab/paths';
+import { logFileOf } from '../../test/lab/test-log';
 import { isUnavailable } from '../../test/lab/unavailable';
-import { filesFor, type Project, selectionFor } from './selection';
+import { type Project, workersFor } from './projects';
+import { and, not, selectionFor } from './selection';
+import { recordedSeconds } from './shards';
+import { filesToRun } from './test-files.mjs';
 import type { NotRun, TestFailure, TierMessage, TierOptions, TierResult } from './tier-run';
+
+/** Keeps the order in which the files are given. */
+class AsGiven extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    return files;
+  }
+}
 
 /** Reports progress, and failures at once: Vitest gives the reasons only at the end, which can be half an hour later. */
 class Progress implements Reporter {
-  #files = 0;
+  files = 0;
   #done = 0;
 
   constructor(private readonly send: (message: TierMessage) => void) {}
 
   /** How many files have no result. If a global setup fails, Vitest prints the error and reports no failed test. */
   get unfinished(): number {
-    return this.#files - this.#done;
-  }
-
-  onTestRunStart(files: readonly unknown[]): void {
-    this.#files = files.length;
+    return this.files - this.#done;
   }
 
   onTestCaseResult(test: TestCase): void {
@@ -36,7 +53,11 @@ class Progress implements Reporter {
   onTestModuleEnd(file: TestModule): void {
     for (const message of errorsOutsideTests(file))
       this.send({ kind: 'failure', text: `${file.relativeModuleId}\n${message}` });
-    this.send({ kind: 'progress', done: ++this.#done, files: this.#files });
+    const log = logFileOf(file.project.name, file.relativeModuleId);
+    if (file.ok()) rmSync(log, { force: true });
+    else if (existsSync(log))
+      this.send({ kind: 'note', text: `the product's log is in ${relative(projectDir, log)}` });
+    this.send({ kind: 'progress', done: ++this.#done, files: this.files });
   }
 }
 
@@ -47,36 +68,50 @@ export async function runVitest(
   send: (message: TierMessage) => void,
   root = projectDir,
 ): Promise<TierResult> {
-  const { filters, title } = options;
+  const { title, set } = options;
   const selection = selectionFor(project, options);
-  // With Docker, `engine` runs what the built-in engine cannot do, so that is not listed.
-  const elsewhere = project === 'built-in' ? ['docker'] : [];
-  const lacking = new Map<string, string>();
-  if (isBuiltIn()) lacking.set('docker', 'needs Docker');
-  if (process.platform !== 'linux') lacking.set('linux', 'needs Linux');
-  if (process.platform === 'win32') lacking.set('posix', 'needs Linux or macOS');
-  const expressions = [
-    selection.expression,
-    ...[...elsewhere, ...lacking.keys()].map((tag) => `!${tag}`),
-  ].filter(Boolean);
-
+  const lacking = lackingTags(project);
+  const { expression } = and(selection, ...[...lacking.keys()].map(not));
   const progress = new Progress(send);
-  const vitest = await startVitest(filters.length > 0 ? [...filters] : filesFor(project, selection, root), {
+  const vitest = await createVitest({
     root,
     run: true,
+    watch: false,
     project,
     testNamePattern: title?.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
-    // Combined with "and".
-    tagsFilter: expressions.length > 0 ? expressions : undefined,
+    tagsFilter: expression ? [expression] : undefined,
     passWithNoTests: true,
+    sequence: { sequencer: AsGiven },
     reporters: [['default', { summary: false }], progress],
   });
   try {
+    await vitest.standalone();
+    const nameOf = ({ moduleId }: TestSpecification): string =>
+      relative(root, moduleId).replaceAll('\\', '/');
+    const secondsOf = (file: TestSpecification): number => recordedSeconds(set, project, nameOf(file));
+    // The longest first, so that no worker ends much later than the others.
+    const files = (await filesToRun(vitest, project, options, selection)).sort(
+      (a, b) => secondsOf(b) - secondsOf(a),
+    );
+    progress.files = files.length;
+    const { config } = vitest.getProjectByName(project);
+    const most = Math.min(config.maxWorkers, options.workers ?? Infinity);
+    const batches = Map.groupBy(files, (file) => Math.min(most, workersFor(nameOf(file))));
+    const modules = new Set<TestModule>();
+    const unhandled = new Set<unknown>();
+    // The largest number comes first, because the global setup starts an engine for each worker.
+    for (const [workers, batch] of [...batches].sort(([a], [b]) => b - a)) {
+      config.maxWorkers = workers;
+      const { testModules, unhandledErrors } = await vitest.runTestSpecifications(batch);
+      const ran = testModules.filter((module) => batch.some(({ moduleId }) => moduleId === module.moduleId));
+      for (const module of ran) modules.add(module);
+      for (const error of unhandledErrors) unhandled.add(error);
+    }
     const isSelected = ({ tags, fullName }: TestCase): boolean =>
-      selection.has(tags) && fullName.includes(title ?? '') && !elsewhere.some((tag) => tags.includes(tag));
-    const results = vitest.state.getTestModules().map((file) => resultOf(file, isSelected, lacking));
+      selection.has(tags) && fullName.includes(title ?? '');
+    const results = [...modules].map((file) => resultOf(file, isSelected, lacking));
     const failures = results.flatMap((one) => one.failures);
-    for (const error of vitest.state.getUnhandledErrors())
+    for (const error of unhandled)
       failures.push({ message: `outside of all tests: ${(error as Error).message}` });
     if (progress.unfinished > 0)
       failures.push({ message: `test files that did not run: ${progress.unfinished}` });
@@ -91,11 +126,20 @@ export async function runVitest(
   }
 }
 
-/** @param lacking why tests with a tag cannot run here */
+/** Why tests with a tag cannot run here. */
+function lackingTags(project: Project): Map<string, NotRun> {
+  const lacking = new Map<string, NotRun>();
+  if (process.platform !== 'linux') lacking.set('linux', { why: 'needs Linux', isForOtherSystem: true });
+  if (process.platform === 'win32')
+    lacking.set('posix', { why: 'needs Linux or macOS', isForOtherSystem: true });
+  if (isBuiltIn() || project.endsWith('-built-in')) lacking.set('docker', { why: 'needs Docker' });
+  return lacking;
+}
+
 function resultOf(
   module: TestModule,
   isSelected: (test: TestCase) => boolean,
-  lacking: ReadonlyMap<string, string>,
+  lacking: ReadonlyMap<string, NotRun>,
 ): TierResult {
   const file = module.relativeModuleId;
   const outside = errorsOutsideTests(module);
@@ -107,8 +151,9 @@ function resultOf(
   for (const test of tests) {
     const { state, errors } = test.result();
     if (state === 'passed' || (state === 'skipped' && !isSelected(test))) continue;
-    const why = unavailable(test) ?? test.tags.map((tag) => lacking.get(tag)).find(Boolean);
-    if (why) notRun.push({ what: file, why });
+    const why = unavailable(test);
+    const reason = why ? { why } : [...lacking].find(([tag]) => test.tags.includes(tag))?.[1];
+    if (reason) notRun.push({ what: file, ...reason });
     // A failed hook skips its tests, so report the hook rather than the tests.
     else if (state === 'failed' || outside.length === 0)
       failures.push({ file, title: test.name, message: errors?.[0]?.message ?? state });

@@ -2,6 +2,7 @@ import { homedir, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../../package.json';
 import { applicationOn, type ClosableApplication } from '../app/application';
+import { withLogFile } from '../app/log-file';
 import { builtInFolder, removeBuiltInEngine, startBuiltInEngine } from '../docker/built-in-engine';
 import { USUAL_CONTAINERS } from '../docker/containers';
 import { BUILT_IN, type Endpoint, presentSockets, resolveEndpoint } from '../docker/endpoint';
@@ -24,7 +25,8 @@ export interface EngineOptions {
 }
 
 /** The application without an editor. The engine is contacted when it is first needed. */
-export function createApplication(options: EngineOptions, log: Log): ClosableApplication {
+export function createApplication(options: EngineOptions, shown: Log): ClosableApplication {
+  const log = withLogFile(shown);
   const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
   const monitor = new EngineMonitor({
     endpoint: () => findEndpoint(options, log),

@@ -31,7 +31,7 @@ async function removeRemains(folder: string): Promise<void> {
  * The engine starts a program for most requests, and what a fork costs grows with the memory of the process. A bundle
  * with a small young generation needs a third of the memory of the sources under tsx.
  */
-function bundleEngine(outfile: string): string[] {
+export function bundleEngine(outfile: string): string[] {
   const entryPoints = [join(projectDir, 'src', 'built-in-engine', 'main.ts')];
   buildSync({ entryPoints, outfile, bundle: true, platform: 'node' });
   return [process.execPath, '--max-semi-space-size=2', outfile];

@@ -86,7 +86,7 @@ describe('the API for other extensions', function () {
     assert.equal(await api.snapshot(wish.name), undefined);
   });
 
-  it('moves slots of a cluster @all', async () => {
+  it('moves slots of a cluster @long', async () => {
     const id = await mine.make('cluster', 'api', { replicasPerMaster: 0 } as never);
     const before = await api.snapshot(id);
     const [giver, taker] = before?.nodes ?? [];

@@ -89,7 +89,7 @@ describe('the assistant’s tools', function () {
     await assert.rejects(call('read', { topology: 'nobody' }), /no topology nobody.*known:/s);
   });
 
-  it('fail over, and move slots @all', async () => {
+  it('fail over, and move slots @long', async () => {
     const id = await mine.make('cluster', 'assist');
     await api.monitor.askAll(id);
     const replica = nodes(id).find((n) => observedRole(n) === 'replica');
@@ -117,7 +117,7 @@ describe('the assistant’s tools', function () {
     await assert.rejects(call('reshard', { topology: id, how: 'move' }), /“to” is missing/);
   });
 
-  it('drill a failure, and tell what programs felt @all', async () => {
+  it('drill a failure, and tell what programs felt @long', async () => {
     const id = await mine.make('replication', 'assist');
     const wish = { topology: id, fault: 'restart' } as const;
     const asked = await question(drillTool, wish);
@@ -129,7 +129,7 @@ describe('the assistant’s tools', function () {
     await assert.rejects(call('drill', { topology: id, fault: 'flood' }), /not one of kill, freeze/);
   });
 
-  it('mend what is wrong, with the commands that were shown @all', async () => {
+  it('mend what is wrong, with the commands that were shown @long', async () => {
     const id = await mine.make('replication', 'assist');
     const replica = nodes(id).find((n) => n.intended === 'replica');
     assert.ok(replica);

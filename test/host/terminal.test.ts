@@ -71,7 +71,7 @@ describe('redis-cli in a terminal', function () {
     terminal.close();
   });
 
-  it('is one for each node, listed as the user’s terminal, and ended when closed @all', async () => {
+  it('is one for each node, listed as the user’s terminal, and ended when closed @long', async () => {
     const node = api.monitor.store.get(id)?.nodes[1];
     assert.ok(node);
     const open = (...args: unknown[]) =>

@@ -41,7 +41,7 @@ describe('while VS Code is loading the tree', function () {
     });
   }
 
-  it('a replica that is promoted stays selected @all', async () => {
+  it('a replica that is promoted stays selected @long', async () => {
     const { view, monitor } = api;
     const topology = await topologies.make('replication', 'selection');
     const master = await eventually('the master’s row', () => view.tree.getChildren(topology)[0]);
@@ -63,7 +63,7 @@ describe('while VS Code is loading the tree', function () {
     await eventually('the new master is selected', isSelected);
   });
 
-  it('a row that the user expands stays expanded @all', async () => {
+  it('a row that the user expands stays expanded @long', async () => {
     const { view } = api;
     const topology = await topologies.make('sentinel', 'expansion');
     await eventually('the rows', () => view.tree.getChildren(topology).length === 2);

@@ -89,7 +89,7 @@ describe('the tree', function () {
     await showsIcon(node, 'pass-filled');
   });
 
-  it('acts on all selected rows @all', async () => {
+  it('acts on all selected rows @long', async () => {
     const nodes = rows(rows(id)[0]);
     await commands.executeCommand('redisTopologyLab.kill', nodes[0], nodes);
     for (const node of nodes) {

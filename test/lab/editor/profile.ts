@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { LOG_FILE_VARIABLE } from '../../../src/app/log-file';
 import { addLanguage, type Locale } from './language';
 
 export type Settings = Readonly<Record<string, unknown>>;
@@ -70,6 +71,7 @@ export function makeProfile(settings: Settings, locale: Locale, env: NodeJS.Proc
       DOCKER_CONFIG: process.env.DOCKER_CONFIG ?? join(homedir(), '.docker'),
       DOCKER_TLS_VERIFY: process.env.DOCKER_TLS_VERIFY,
       DOCKER_CERT_PATH: process.env.DOCKER_CERT_PATH,
+      [LOG_FILE_VARIABLE]: process.env[LOG_FILE_VARIABLE],
       LAB_RUN: process.env.LAB_RUN,
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
       LANG: 'C.UTF-8',

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readArguments } from '../../../scripts/test/arguments';
 import { changedFiles } from '../../../scripts/test/changed-files';
 import { longTestsOf, MAPPED_PATHS } from '../../../scripts/test/features';
-import { planJobs, withLongTests } from '../../../scripts/test/plan';
+import { withLongTests } from '../../../scripts/test/plan';
 import { projectDir } from '../../lab/paths';
 
 const find = (pattern: string): string[] =>
@@ -35,31 +35,27 @@ test.each([
   expect(longTestsOf(file)).toContain(tests);
 });
 
-test('a changed feature runs as in the merge set, and all else as in npm test', () => {
+test('every test of a changed feature runs, and all else as in npm test', () => {
   const paths = ['docs/guide.md', 'src/operations/traffic/new.ts'].flatMap(longTestsOf);
-  const jobs = withLongTests(planJobs(readArguments([]), true), paths);
-  const names = (set: string): string[] =>
-    jobs
-      .filter((job) => job.set === set)
-      .flatMap(({ tier, filters }) =>
-        (filters.length > 0 ? filters : ['']).map((file) => `${tier.name} ${file}`),
-      );
-  expect(names('merge')).toEqual([
-    'servers test/engine/traffic/traffic.test.ts',
-    'engine test/engine/traffic/traffic.test.ts',
-    'journey test/journey/traffic.test.ts',
+  const jobs = withLongTests(readArguments([]), true, paths);
+  const traffic = 'test/engine/traffic/traffic.test.ts';
+  expect(
+    jobs.map(({ set, tier, filters, except = [] }) =>
+      [set, tier.id, ...filters, ...except.map((file) => `not ${file}`)].join(' '),
+    ),
+  ).toEqual([
+    ...['core lint', 'core types', 'core unit', 'core page'],
+    ...[`core engine-built-in not ${traffic}`, `all engine-built-in ${traffic}`],
+    ...['core host', `core engine not ${traffic}`, `all engine ${traffic}`],
+    ...['all journey-built-in test/journey/traffic.test.ts', 'all journey test/journey/traffic.test.ts'],
   ]);
-  expect(names('core')).toEqual(
-    expect.arrayContaining(['lint ', 'host ', 'journey test/journey/failover.test.ts']),
-  );
-  expect(names('core').filter((name) => name.includes('engine/traffic/'))).toEqual([]);
 });
 
 test.each([
   [['--changed'], undefined, []],
   [['--changed', '--verbose'], undefined, []],
-  [['--changed', 'servers'], undefined, ['servers']],
-  [['--changed', 'HEAD~2', 'servers'], 'HEAD~2', ['servers']],
+  [['--changed', 'engine'], undefined, ['engine']],
+  [['--changed', 'HEAD~2', 'engine'], 'HEAD~2', ['engine']],
 ])('%j compares with %s', (words, ref, named) => {
   expect(readArguments(words)).toMatchObject({ changed: { ref }, named, filters: [] });
 });

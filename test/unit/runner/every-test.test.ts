@@ -1,4 +1,4 @@
-// @module-tag all
+// @module-tag long
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +15,9 @@ interface Listed {
   readonly tags: readonly string[];
 }
 
-/** As Vitest finds them. The sets choose their files by their text, which could miss a tag. */
+/** As Vitest finds them when it imports their files. */
 let tests: readonly Listed[];
+let parsedAsCore: readonly string[];
 
 beforeAll(async () => {
   const folder = mkdtempSync(join(tmpdir(), 'listed-'));
@@ -25,60 +26,80 @@ beforeAll(async () => {
     const env = { ...process.env, TMPDIR: folder, LAB_VSIX: 'is not needed', LAB_IMAGE: '' };
     const args = ['--import', 'tsx', 'test/unit/runner/list-tests.mts', list];
     await run(process.execPath, args, { cwd: projectDir, env, timeoutMs: 280_000 });
-    tests = JSON.parse(readFileSync(list, 'utf8'));
+    ({ tests, parsedAsCore } = JSON.parse(readFileSync(list, 'utf8')));
   } finally {
     rmSync(folder, { recursive: true });
   }
 }, 300_000);
 
 /** A test that two tiers run is listed twice. */
-function testsOf(set: TestSet, hasServers = true): Listed[] {
-  const onBuiltIn = set === 'core' ? ['servers'] : ['servers', 'journey-built-in'];
-  const named = [...(hasServers ? onBuiltIn : []), 'engine', 'journey'];
-  return planJobs({ set, named, filters: [], title: undefined }, hasServers).flatMap((job) => {
-    const files = new Set(filesOf(job));
-    const selection = job.tier.project && selectionFor(job.tier.project, job);
-    return tests.filter(({ file, tags }) => files.has(file) && selection?.has(tags));
-  });
+function testsOf(set: TestSet, hasBuiltIn = true): Listed[] {
+  const named = set === 'core' ? ['engine'] : ['engine', 'journey'];
+  const jobs = planJobs({ set, named, on: undefined, filters: [], title: undefined }, hasBuiltIn);
+  return jobs
+    .filter(({ tier }) => tier.on === 'docker' || tier.on === 'built-in')
+    .flatMap((job) => {
+      const files = new Set(filesOf(job));
+      const selection = job.tier.project && selectionFor(job.tier.project, job);
+      return tests.filter(({ file, tags }) => files.has(file) && selection?.has(tags));
+    });
 }
 
 const names = (listed: readonly Listed[]): string[] =>
   listed.map(({ file, fullName }) => `${file} ${fullName}`).sort();
 
 test.each([true, false])(
-  'every test runs once, for a merge or for a release (`servers`: %s)',
-  (hasServers) => {
+  'every test runs once, for a merge or for a release (built-in engine: %s)',
+  (hasBuiltIn) => {
     expect(tests.length).toBeGreaterThan(1000);
-    expect(names([...testsOf('merge', hasServers), ...testsOf('release', hasServers)])).toEqual(names(tests));
-    expect(names(testsOf('all', hasServers))).toEqual(names(tests));
+    expect(names([...testsOf('merge', hasBuiltIn), ...testsOf('release', hasBuiltIn)])).toEqual(names(tests));
+    expect(names(testsOf('all', hasBuiltIn))).toEqual(names(tests));
   },
 );
 
-test('npm test runs every core test once, and each file that it counts on has one', () => {
-  const left = ['slow', 'all', 'release'];
-  const core = tests.filter(({ tags }) => tags.includes('core') && !left.some((tag) => tags.includes(tag)));
+const filesWith = (listed: readonly Listed[]): string[] =>
+  [...new Set(listed.map(({ file }) => file))].sort();
+
+test('Vitest’s parser, by which npm test chooses its files, finds every file with a core test', () => {
+  const core = tests.filter(({ tags }) => tags.includes('core') && !tags.includes('release'));
   expect(names(testsOf('core'))).toEqual(names(core));
-  const folders = (files: readonly string[]) => new Set(files.map((file) => file.split('/', 3).join('/')));
-  const jobs = planJobs({ set: 'core', named: ['engine', 'journey'], filters: [], title: undefined }, true);
-  expect(folders(core.map(({ file }) => file))).toEqual(folders(jobs.flatMap((job) => filesOf(job) ?? [])));
+  expect(parsedAsCore, "write { tags: ['core'] } in the call of `test` or `describe`").toEqual(
+    filesWith(core),
+  );
 });
 
-test('every proof of data safety is a test that guards each change', () => {
+/** Folders of test/engine that are no feature, or that have no short test. */
+const WITHOUT_CORE = ['engines', 'runner', 'search', 'update'];
+
+test('npm test runs a test of every feature on real servers', () => {
+  const folders = (listed: readonly Listed[]) =>
+    new Set(listed.flatMap(({ file }) => /^test\/engine\/(.+?)\//.exec(file)?.[1] ?? []));
+  const withCore = folders(testsOf('core'));
+  expect([...folders(tests)].filter((folder) => !withCore.has(folder)).sort()).toEqual(WITHOUT_CORE);
+});
+
+test('every proof of data safety exists, and each has a test that guards every change', () => {
   const readme = readFileSync(join(projectDir, 'test/engine/data-safety/README.md'), 'utf8');
   const proofs = [...readme.replaceAll(/\n {2,}/g, ' ').matchAll(/^- ([A-Z]\d+) (.*)$/gm)];
   expect(proofs.length).toBeGreaterThan(80);
   const merge = testsOf('merge');
-  const isProof = (file: string, words: string): boolean =>
-    /^test\/(unit|built-in|host|page)\//.test(file)
-      ? readFileSync(join(projectDir, file), 'utf8').includes(words)
-      : merge.some((one) => one.file === file && one.fullName.includes(words));
-  const lost: string[] = [];
+  const isAmong = (listed: readonly Listed[], file: string, words: string): boolean => {
+    if (!/^test\/(unit|built-in|host|page)\//.test(file))
+      return listed.some((one) => one.file === file && one.fullName.includes(words));
+    return readFileSync(join(projectDir, file), 'utf8').includes(words);
+  };
+  const faults: string[] = [];
   let file = '';
   for (const [, code, line = ''] of proofs) {
-    for (const [, path, words = ''] of line.matchAll(/`(\S+\.test\.ts)`|“(.*?)”/g)) {
-      if (path) file = path.startsWith('test/') ? path : `test/engine/${path}`;
-      if (!isProof(file, words)) lost.push(`${code} ${file} ${words}`);
-    }
+    // A file without words stands for all its tests.
+    const named = [...line.matchAll(/`(\S+\.test\.ts)`(: )?|“(.*?)”/g)].flatMap(
+      ([, path, hasWords, words = '']) => {
+        if (path) file = path.startsWith('test/') ? path : `test/engine/${path}`;
+        return hasWords ? [] : [[file, words] as const];
+      },
+    );
+    for (const one of named) if (!isAmong(tests, ...one)) faults.push(`${code}: no test ${one.join(' ')}`);
+    if (!named.some((one) => isAmong(merge, ...one))) faults.push(`${code}: none in the merge set`);
   }
-  expect(lost).toEqual([]);
+  expect(faults).toEqual([]);
 });

@@ -1,38 +1,46 @@
-import { globSync } from 'node:fs';
-import { basename } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readArguments } from '../../../scripts/test/arguments';
+import { failOnOmissions } from '../../../scripts/test/omissions';
 import { filesOf, type Job, planJobs } from '../../../scripts/test/plan';
 import { secondsOf, shardOf } from '../../../scripts/test/shards';
-import { TEST_SETS } from '../../../scripts/test/tier-run';
-import { projectDir } from '../../lab/paths';
+import { NO_TESTS, TEST_SETS } from '../../../scripts/test/tier-run';
 
-const plan = (line: string, hasServers = true): Job[] =>
-  planJobs(readArguments(line.split(' ').filter(Boolean)), hasServers);
+const plan = (line: string, hasBuiltIn = true): Job[] =>
+  planJobs(readArguments(line.split(' ').filter(Boolean)), hasBuiltIn);
 
 const piecesOf = (job: Job): (string | undefined)[] =>
   job.filters.length > 0 ? [...job.filters] : (filesOf(job) ?? [undefined]);
 
 const namesOf = (jobs: readonly Job[]): string[] =>
-  jobs.flatMap((job) => piecesOf(job).map((file) => `${job.tier.name} ${file ?? ''}`));
+  jobs.flatMap((job) => piecesOf(job).map((file) => `${job.tier.id} ${file ?? ''}`));
 
-/** Folders of test/engine that are no feature, or that run only before a release. */
-const WITHOUT_CORE = ['engines', 'lab', 'search'];
-
-test('npm test runs a test of every feature on real servers', () => {
-  const core = namesOf(plan('servers engine'));
-  const folders = globSync('test/engine/*/', { cwd: projectDir }).map((folder) => basename(folder));
-  expect(folders).toContain('data-safety');
-  const without = folders.filter((folder) => !core.some((name) => name.includes(`test/engine/${folder}/`)));
-  expect(without.sort(), 'give one short test of each the option CORE').toEqual(WITHOUT_CORE);
+test.each([
+  ['', true, 'lint types unit page engine-built-in host engine'],
+  ['', false, 'lint types unit page host engine'],
+  ['engine', true, 'engine-built-in engine'],
+  ['engine --on docker', true, 'engine'],
+  ['engine --on podman', true, 'engine-podman'],
+  ['journey --on built-in', true, 'journey-built-in'],
+  ['--set release engine', true, 'engine-built-in engine engine-current-docker engine-podman'],
+])('"%s" (built-in engine: %s) runs %s', (line, hasBuiltIn, ids) => {
+  const jobs = plan(line, hasBuiltIn);
+  expect(jobs.map(({ tier }) => tier.id).join(' ')).toBe(ids);
+  // One engine alone must run all the tests, not only its share.
+  expect(jobs.every(({ isShared }) => isShared === (hasBuiltIn && !line.includes('--on')))).toBe(true);
 });
 
-test('`engine` runs the tests of `servers` if that cannot run, or if the core is asked of `engine` alone', () => {
-  const files = (jobs: Job[]) => new Set(jobs.flatMap(piecesOf).filter((file) => file?.includes('engine/')));
-  const both = files(plan('servers engine'));
-  expect(files(plan('engine'))).toEqual(both);
-  expect(plan('', false).map(({ tier }) => tier.name)).not.toContain('servers');
-  expect(plan('--set merge', false).every(({ withServers }) => !withServers)).toBe(true);
+test('with --strict, what did not run fails, unless it is for another system or was expected', () => {
+  const notRun = [
+    { what: 'a.test.ts', why: 'needs Linux', isForOtherSystem: true },
+    { why: 'needs root and apt-get' },
+    { what: 'b.test.ts', why: 'needs micromamba' },
+  ];
+  const { mayLack = [] } = readArguments(['--strict', '--may-lack', 'root']);
+  expect(failOnOmissions({ ...NO_TESTS, notRun }, mayLack)).toMatchObject({
+    notRun: notRun.slice(0, 2),
+    failures: [{ file: 'b.test.ts', message: 'did not run: needs micromamba' }],
+  });
+  expect(readArguments([]).mayLack).toBeUndefined();
 });
 
 describe.each(TEST_SETS)('the shards of the set %s', (set) => {
@@ -62,6 +70,8 @@ test.each([
   ['--failed -t title', '--failed chooses the files itself'],
   ['--changed --shard 1/2', '--changed chooses the files itself'],
   ['--set merge --changed', 'npm test -- --changed'],
+  ['--on mars', 'one of docker, built-in'],
+  ['--may-lack root', 'needs --strict'],
   ['--set hour', 'one of core, merge, release, all'],
 ])('%s is refused', (line, message) => {
   expect(() => plan(line)).toThrow(message);

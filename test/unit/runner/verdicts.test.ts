@@ -36,7 +36,11 @@ test('failed and skipped tests fail the run, and those that the machine cannot r
   const cwd = mkdtempSync(join(projectDir, '.lab', 'verdicts-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const config = {
-    test: { name: 'unit', tags: ['long', 'release', 'docker', 'linux', 'posix'].map((name) => ({ name })) },
+    test: {
+      name: 'unit',
+      maxWorkers: 1,
+      tags: ['long', 'release', 'docker', 'linux', 'posix'].map((name) => ({ name })),
+    },
   };
   writeFileSync(join(cwd, 'vitest.config.mjs'), `export default ${JSON.stringify(config)}`);
   writeFileSync(join(cwd, 'a.test.ts'), TESTS);

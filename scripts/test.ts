@@ -1,4 +1,4 @@
-// `npm test -- [tier…] [filter…] [options]`: test/README.md lists the options.
+// `npm test -- [tier…] [filter…] [options]`: .github/CONTRIBUTING.md lists the options.
 import { mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { chosenImage } from '../test/lab/chosen-image';

@@ -62,7 +62,7 @@ describe.each([
 
 const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
 
-it.each(['README.md', '.github/CONTRIBUTING.md', ...pages.map((name) => `docs/${name}`)])(
+it.each(['README.md', '.github/CONTRIBUTING.md', 'test/README.md', ...pages.map((name) => `docs/${name}`)])(
   '%s links to files and headings that exist',
   (page) => {
     for (const [, target, anchor] of readText(page).matchAll(/\]\((?!https?:)([^)#]*)#?([^)]*)\)/g)) {

@@ -3,6 +3,7 @@ import { throwIfCancelled } from '../domain/failure';
 import { Demultiplexer } from './demux';
 import { type Engine, request } from './engine';
 import { notRunIn, startExec, waitForExitCode } from './exec';
+import { FramedInput, withFramedInput } from './framed-input';
 
 export interface ExecStreams {
   /** If omitted, the program's input stays open, and nothing is read. */
@@ -27,11 +28,13 @@ export async function execWithStreams(
   firstInput?: string,
 ): Promise<number> {
   const what = notRunIn(id, command);
-  const open = (abortSignal: AbortSignal) => startExec(engine, id, command, abortSignal);
+  const started = stdin ? withFramedInput(command) : command;
+  const open = (abortSignal: AbortSignal) => startExec(engine, id, started, abortSignal);
   const { exec, stream } = await request(engine, what, open, { signal });
   addAbortSignal(signal, stream);
-  if (firstInput !== undefined) stream.write(firstInput);
-  stdin?.pipe(stream);
+  const input = stdin ? new FramedInput(stream) : stream;
+  if (firstInput !== undefined) input.write(firstInput);
+  stdin?.pipe(input);
   let written: Promise<unknown> | undefined;
   const demultiplexer = new Demultiplexer((source, piece) => {
     written = new Promise((resolve) => (source === 'stdout' ? stdout : stderr).write(piece, resolve));

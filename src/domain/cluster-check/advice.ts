@@ -34,6 +34,8 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
       );
     case 'no-cluster':
       return text('The script or function has the flag no-cluster, so a cluster refuses to run it.');
+    case 'all-shards':
+      return text('{0} needs all masters, so a cluster refuses it in a transaction or script.', command);
     case 'watch':
       return text(
         'A watched key is not in the same slot as the transaction’s keys, so the transaction may be executed even if the watched key has changed.',
@@ -100,6 +102,12 @@ export function fixesOf(finding: ClusterFinding): Text[] {
       return [
         text(
           'Make the script or function use only declared keys that are all in one slot, and then remove the flag.',
+        ),
+      ];
+    case 'all-shards':
+      return [
+        text(
+          'Send it outside MULTI and scripts. If a pipeline of your library adds MULTI by itself, turn that off.',
         ),
       ];
     case 'watch':

@@ -18,7 +18,8 @@ export type Rule =
   | 'one-node-script'
   | 'notifications'
   | 'loaded-code'
-  | 'no-cluster';
+  | 'no-cluster'
+  | 'all-shards';
 
 /** A library that chooses key names itself. */
 export type KeyOwner = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';

@@ -59,6 +59,7 @@ export function outcomeOf(incident: Incident, owner: KeyOwner | undefined): Outc
       return 'different';
     case 'unsupported-transaction':
     case 'no-cluster':
+    case 'all-shards':
     case 'undeclared-key':
     case 'sort-pattern':
     case 'database':

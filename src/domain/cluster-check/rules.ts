@@ -27,6 +27,25 @@ export function breachesOf(command: SentCommand, keys: readonly Bytes[], sortsBy
   return breaches;
 }
 
+/**
+ * The commands for which a module waits for the other masters: those behind `cannotBlockCtx` in RediSearch, and behind
+ * `IsMRCluster` in RedisTimeSeries (src/module.c of each).
+ */
+const ASKS_ALL_SHARDS: ReadonlySet<string> = new Set(
+  [
+    'FT.SEARCH FT.AGGREGATE FT.HYBRID FT.PROFILE FT.INFO FT.SPELLCHECK FT.TAGVALS FT.MGET',
+    'FT.CREATE FT.ALTER FT.DROP FT.DROPINDEX FT.DICTADD FT.DICTDEL FT.SYNUPDATE',
+    'FT.ALIASADD FT.ALIASDEL FT.ALIASUPDATE',
+    'TS.MGET TS.MRANGE TS.MREVRANGE TS.QUERYINDEX TS.QUERYLABELS',
+  ].flatMap((names) => names.split(' ')),
+);
+
+/** What a cluster refuses only in a transaction or script, because nothing may wait there. */
+export function atomicBreachesOf({ name, word }: SentCommand): Breach[] {
+  const asksAll = ASKS_ALL_SHARDS.has(name) || (name === 'FT.CURSOR' && word(1).toUpperCase() === 'READ');
+  return asksAll ? [{ rule: 'all-shards', command: name, keys: [] }] : [];
+}
+
 const SCRIPT_FLAG = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
 
 /** Whether it sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a name. */

@@ -4,7 +4,7 @@ import { type Incident, isFlush, type Sender } from './finding';
 import { type Bytes, slotOf, strayKey } from './key-names';
 import { callsScript, wordsOf } from './key-positions';
 import { clientWithoutMulti } from './libraries';
-import { breachesOf, shownCommand } from './rules';
+import { atomicBreachesOf, breachesOf, shownCommand } from './rules';
 
 /** What clients send to connect and to stay connected. A recording of nothing else says nothing about a program. */
 const HOUSEKEEPING = new Set(
@@ -146,7 +146,8 @@ export class ServerTraffic {
     if (database !== 0 && database !== connection.database) connection.selected = database;
     if (name === 'SELECT') return;
     this.#reportSelected(connection);
-    for (const breach of breachesOf(command, keys, this.#sortsByTag))
+    const atomic = connection.transaction ? atomicBreachesOf(command) : [];
+    for (const breach of [...breachesOf(command, keys, this.#sortsByTag), ...atomic])
       this.#report({ ...breach, sender, context: [previous] });
     connection.database = database;
     connection.previous = name;
@@ -191,7 +192,7 @@ export class ServerTraffic {
     const script = this.#script;
     if (!script) return;
     script.used?.add(keys);
-    for (const breach of breachesOf(command, [], this.#sortsByTag)) {
+    for (const breach of [...breachesOf(command, [], this.#sortsByTag), ...atomicBreachesOf(command)]) {
       this.#report({
         ...breach,
         rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,

@@ -95,6 +95,27 @@ test('code with the flag no-cluster is refused, and code that only mentions it i
   );
 });
 
+test('commands that ask all masters are refused in a transaction or script, and only there', () => {
+  expect(
+    executed('FT.SEARCH idx a, MULTI, FT.EXPLAIN idx a, FT.CURSOR DEL idx 1, EXEC, TS.MGET FILTER a=b')
+      .findings,
+  ).toEqual([]);
+  const { findings } = executed(
+    'MULTI, FT.SEARCH idx a, FT.CURSOR read idx 1, TS.MRANGE - + FILTER a=b, EXEC',
+  );
+  expect(briefly(findings)).toEqual(
+    ['FT.CURSOR', 'FT.SEARCH', 'TS.MRANGE'].map((id) => `refused all-shards ${id}`),
+  );
+  expect(adviceOf(findings)).toContain('outside MULTI and scripts');
+
+  const tally = new FindingTally([]);
+  const scripted = new ServerTraffic((incident) => tally.add(incident), true);
+  const command = { at: 0, database: 0, length: 1, word: () => '' };
+  scripted.add({ ...command, source: 'h:1', name: 'FCALL' }, ['idx']);
+  scripted.add({ ...command, source: 'lua', name: 'FT.AGGREGATE' }, []);
+  expect(briefly(tally.findings)).toEqual(['refused all-shards FT.AGGREGATE']);
+});
+
 test('every transaction of Jedis and Lettuce is refused, and a hash tag is not the whole fix', () => {
   const oneKey = 'MULTI, INCR a, EXEC';
   expect(executed(oneKey).findings).toEqual([]);

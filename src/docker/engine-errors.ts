@@ -97,13 +97,8 @@ function troubleAdvice(
         next: text('Start the Docker engine "{0}", or choose another Docker context.', name),
         remedies,
       };
-    case 'noPermission': {
-      const next = text(
-        'You do not have permission to use {0}. Add your user to the group "docker" (sudo usermod -aG docker $USER), then log in again.',
-        socketOf(error) ?? name,
-      );
-      return { next, remedies };
-    }
+    case 'noPermission':
+      return { next: permissionAdvice(socketOf(error) ?? name), remedies };
     case 'unreachable':
       if (causes(error).some((cause) => UNTRUSTED.test(codeOf(cause) ?? ''))) {
         const next = text(
@@ -121,6 +116,26 @@ function troubleAdvice(
       };
     case undefined:
       return undefined;
+  }
+}
+
+function permissionAdvice(socket: string): Text {
+  switch (process.platform) {
+    case 'win32':
+      return text(
+        'You do not have permission to use {0}. Have an administrator add your user to the group "docker-users", then sign in again.',
+        socket,
+      );
+    case 'darwin':
+      return text(
+        'You do not have permission to use {0}. It may belong to another user: start the Docker engine from your own account.',
+        socket,
+      );
+    default:
+      return text(
+        'You do not have permission to use {0}. Add your user to the group "docker" (sudo usermod -aG docker $USER), then log in again.',
+        socket,
+      );
   }
 }
 

@@ -1,10 +1,10 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Backoff } from '../domain/backoff';
 import { isRecord } from '../domain/json';
 import { text } from '../domain/text';
 import { APPLIED_VOLUME } from './applied-records';
 import { type Engine, request, TimedOut, within } from './engine';
-import { engineFailure } from './engine-errors';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { RESTORE_VOLUME } from './restore-records';
@@ -16,9 +16,6 @@ interface EventHandlers {
   /** The connection broke or could not be established. It is retried automatically. */
   onTrouble(error: unknown): void;
 }
-
-/** Delays between connection attempts. */
-const BACKOFF_MS = { first: 250, most: 5000 };
 
 interface EventOptions {
   /** Also report containers that this extension did not create. */
@@ -99,25 +96,22 @@ class EventWatch {
 
   /** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
   async run(): Promise<void> {
-    const { first, most } = BACKOFF_MS;
-    let wait = first;
+    const backoff = new Backoff();
     void this.watchForSilence();
     while (!this.signal.aborted) {
       try {
-        await this.listen(() => {
-          wait = first;
-        });
+        await this.listen(() => backoff.connected(performance.now()));
       } catch (error) {
         if (this.signal.aborted) return;
         this.handlers.onTrouble(error);
       }
       // Rejects only if the watch is disposed, which the loop condition checks.
-      await sleep(wait, undefined, { signal: this.signal }).catch(() => {});
-      wait = Math.min(wait * 2, most);
+      await sleep(backoff.pause(performance.now()), undefined, { signal: this.signal }).catch(() => {});
     }
   }
 
-  private async listen(onConnected: () => void): Promise<never> {
+  /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
+  private async listen(onConnected: () => void): Promise<void> {
     const what = text('The Docker engine "{0}" stopped sending events', this.engine.name);
     const filters = { type: [...TYPES], event: [...ACTIONS] };
     const asked = { filters, ...(this.since === undefined ? {} : { since: this.since }) };
@@ -136,7 +130,6 @@ class EventWatch {
     } catch (error) {
       throw await this.engine.failure(what, error);
     }
-    throw engineFailure(this.engine, what, new Error('the engine closed the connection'));
   }
 
   /**

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Backoff } from '../domain/backoff';
 import { errorMessage } from '../domain/failure';
 import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
@@ -18,8 +19,6 @@ const PATTERNS = ['+*', '-*'];
 /** Detects connections that broke without notice. ms */
 const PING_EVERY_MS = 5000;
 
-const BACKOFF = { first: 250, most: 5000 };
-
 /**
  * Reports what a sentinel publishes until disposed. Uses a connection of its own, since a subscribed connection cannot
  * do anything else. Messages published while disconnected are lost, but the nodes' own answers show the outcome.
@@ -32,19 +31,18 @@ export function watchSentinel(target: Target, handlers: SentinelHandlers): { dis
 
 /** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
 async function watch(target: Target, handlers: SentinelHandlers, signal: AbortSignal): Promise<void> {
-  let wait = BACKOFF.first;
+  const backoff = new Backoff();
   while (!signal.aborted) {
     try {
-      await listen(await openClient(target, timeLimits.reply), handlers, signal, () => {
-        wait = BACKOFF.first;
-      });
+      await listen(await openClient(target, timeLimits.reply), handlers, signal, () =>
+        backoff.connected(performance.now()),
+      );
     } catch (error) {
       if (signal.aborted) return;
       handlers.onTrouble(error);
     }
     // Rejects only if the watch is disposed, which the loop condition checks.
-    await sleep(wait, undefined, { signal }).catch(() => {});
-    wait = Math.min(wait * 2, BACKOFF.most);
+    await sleep(backoff.pause(performance.now()), undefined, { signal }).catch(() => {});
   }
 }
 

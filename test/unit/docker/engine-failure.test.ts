@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { connectEngine, pingEngine } from '../../../src/docker/connect-engine';
 import { listTopologyContainers, removeContainer, startContainer } from '../../../src/docker/containers';
 import type { Engine } from '../../../src/docker/engine';
 import { engineFailure, engineTrouble, isConflict, isNotFound } from '../../../src/docker/engine-errors';
+import { watchEvents } from '../../../src/docker/events';
 import { pullImage } from '../../../src/docker/images';
 import { removeVolume } from '../../../src/docker/volumes';
 import { Cancelled, Failure } from '../../../src/domain/failure';
@@ -243,4 +244,32 @@ test.each([
     new Error(`(HTTP code 500) server error - ${message} `),
   );
   expect(failure.next?.key).toContain(advice);
+});
+
+test.each([
+  ['linux', 'sudo usermod'],
+  ['win32', '"docker-users"'],
+  ['darwin', 'from your own account'],
+])('on %s, the advice for a forbidden engine says %s', (platform, advice) => {
+  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
+  const { next } = engineFailure(engine, what, Object.assign(new Error('denied'), { code: 'EACCES' }));
+  spy.mockRestore();
+  expect(next && render(next)).toContain(advice);
+});
+
+test('an engine that ends its event stream at once is asked less and less often, and is not reported as gone', async () => {
+  answer = { status: 200, body: '' };
+  const times: number[] = [];
+  const troubles: unknown[] = [];
+  await new Promise<void>((resolve) => {
+    const watch = watchEvents(engine, {
+      onEvent: () => {},
+      onConnected: () => times.push(performance.now()) === 4 && resolve(),
+      onTrouble: (error) => troubles.push(error),
+    });
+    onTestFinished(watch.dispose);
+  });
+  // The pauses are 250, 500 and 1000 ms.
+  expect(Number(times[3]) - Number(times[2])).toBeGreaterThan(900);
+  expect(troubles).toEqual([]);
 });

@@ -30,6 +30,21 @@ const unusedByUs = {
   },
 };
 
+/**
+ * With DEBUG=*, which people set for their own programs, ioredis and others would log passwords through the package
+ * `debug`. A logger that is never enabled stands in.
+ */
+const silentLibraries = {
+  name: 'silent-libraries',
+  setup(b) {
+    b.onResolve({ filter: /^debug$/ }, ({ path }) => ({ path, namespace: 'silent' }));
+    b.onLoad({ filter: /.*/, namespace: 'silent' }, () => ({
+      contents:
+        'module.exports = () => Object.assign(() => {}, { enabled: false }); module.exports.default = module.exports;',
+    }));
+  },
+};
+
 /** Files of their own beside the extension: an activation does not even read them. */
 const LIBRARIES = ['dockerode', 'ioredis'];
 const librariesApart = {
@@ -83,16 +98,20 @@ export function nodeTargets({ entryPoints, outdir, production, external = [] }) 
       outdir: modules,
       // The second pass reads it there.
       sourcemap: production ? false : 'inline',
-      plugins: [librariesApart, asCommonJs(modules, outdir, forNode)],
+      plugins: [librariesApart, silentLibraries, asCommonJs(modules, outdir, forNode)],
     },
     // A program of its own, which the others start.
-    { ...forNode, entryPoints: { 'built-in-engine': 'src/built-in-engine/main.ts' } },
+    {
+      ...forNode,
+      entryPoints: { 'built-in-engine': 'src/built-in-engine/main.ts' },
+      plugins: [silentLibraries],
+    },
     {
       ...forNode,
       entryPoints: LIBRARIES,
       // Node's own streams are what it is a copy of.
       alias: { 'readable-stream': 'stream' },
-      plugins: [unusedByUs],
+      plugins: [unusedByUs, silentLibraries],
     },
   ];
 }

@@ -1,10 +1,12 @@
 import { CommanderError } from 'commander';
 import { MISUSED, OK } from './invocation';
+import { surviveClosedOutput } from './output';
 import { explainPasswordValue } from './password';
 import { createProgram } from './program';
 import { withProgramSeparator } from './run-arguments';
 
 async function main(given: readonly string[]): Promise<void> {
+  surviveClosedOutput();
   const program = await createProgram(given);
   const args = withProgramSeparator(program, given);
   explainPasswordValue(program, args);

@@ -14,6 +14,19 @@ interface OutputOptions {
   readonly verbose: boolean;
 }
 
+/** Keeps the process going when its output can no longer be written. Call it before anything is printed, help included. */
+export function surviveClosedOutput(): void {
+  // The terminal may have been closed. The command still has to clean up.
+  process.stderr.on('error', () => {});
+  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
+    // Whoever reads may have read enough, as `head` does. Otherwise, a result is lost, for example on a full disk.
+    if (code !== 'EPIPE')
+      process.once('exit', () => {
+        process.exitCode ||= 1;
+      });
+  });
+}
+
 /** Prints results on standard output, and everything else on standard error. */
 export class Output {
   readonly #options: OutputOptions;
@@ -26,16 +39,7 @@ export class Output {
 
   constructor(options: OutputOptions) {
     this.#options = options;
-    // The terminal may have been closed. The command still has to clean up.
-    process.stderr.on('error', () => {});
-    process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
-      this.#closing.abort();
-      // Whoever reads may have read enough, as `head` does. Otherwise, a result is lost, for example on a full disk.
-      if (code !== 'EPIPE')
-        process.once('exit', () => {
-          process.exitCode ||= 1;
-        });
-    });
+    process.stdout.on('error', () => this.#closing.abort());
   }
 
   /** Prints a command's result: as JSON if asked for, otherwise as text. */

@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   cpSync,
   existsSync,
@@ -12,6 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
 import type { Metafile } from 'esbuild';
@@ -126,6 +128,24 @@ test('an editor can run the server of the tools for assistants', async () => {
   expect(tools.map(({ name }) => name)).toContain('redisTopology_create');
   await client.close();
 }, 60_000);
+
+test('with DEBUG=*, the bundled libraries print nothing, and the variable stays as it is', () => {
+  const program = `
+    const Docker = require('./dist/dockerode.js');
+    new Docker({ socketPath: 'missing' }).checkAuth({ password: 's3cret' }).catch(() => {});
+    new (require('./dist/ioredis.js').Redis)({ lazyConnect: true }).disconnect();
+    console.log(process.env.DEBUG);`;
+  const env = { ...process.env, DEBUG: '*' };
+  const ended = spawnSync(node, ['-e', program], { cwd: root, env, encoding: 'utf8' });
+  expect(ended).toMatchObject({ status: 0, stdout: '*\n', stderr: '' });
+  expect(readFileSync(join(root, 'dist/metafiles.json'), 'utf8').includes('node_modules/debug/')).toBe(false);
+});
+
+test('help ends quietly when nobody reads it any more', async () => {
+  const child = spawn(node, [join(root, 'dist/command-line.js'), 'up', '--help']);
+  child.stdout.destroy();
+  expect(await Promise.all([text(child.stderr), once(child, 'exit')])).toEqual(['', [0, null]]);
+});
 
 test('bundles stay within their sizes', () => {
   const size = (f: string) => statSync(join(root, 'dist', f)).size;

@@ -3,6 +3,7 @@ import { getOrCreate } from '../domain/cache';
 import { USUAL_HOLD_MS } from '../domain/drill/hold';
 import { errorMessage } from '../domain/failure';
 import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
+import { KNOWN_WAITING, waitingCommands } from '../domain/parse/command-flags';
 import { parseInfo } from '../domain/parse/info';
 import { programImpacts, strandedPrograms, worksSteadily } from '../domain/programs/judge-programs';
 import { joinAcrossVersions } from '../domain/programs/mixed-versions';
@@ -113,6 +114,7 @@ export class ProgramObserver {
   readonly #scripts = new Map<string, ScriptCallers>();
   #held: readonly Held[] = [];
   #isStopped = false;
+  #waiting: ReadonlySet<string> | undefined;
   /** Node ids with the time until which they are left alone (performance.now()). */
   readonly #resting = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
@@ -300,10 +302,13 @@ export class ProgramObserver {
     try {
       const connection = this.#connectionTo(id, target);
       const { sample: seen, tookMs } = await sampleNode(connection, name);
+      // The reply is long, so it is only asked for when it matters.
+      if (seen.clients.some(({ blocked, command }) => blocked && !KNOWN_WAITING.has(command)))
+        this.#waiting ??= waitingCommands((await connection.batch([['COMMAND']], ANSWER_MS))[0]);
       if (this.#isStopped) return;
       const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.#monitor.log));
       const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
-      const sample = { ...seen, lackingScripts };
+      const sample = { ...seen, lackingScripts, waiting: this.#waiting };
       await this.#replaced.add(sample, this.#log.add(sample), connection, target);
       restMs = tookMs / MAX_SHARE;
     } catch (error) {

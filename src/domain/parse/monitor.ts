@@ -33,22 +33,3 @@ export function withoutArguments({ at, source, name, word }: SentCommand): Monit
 
 /** Whether a command calls a script by its digest, which fails on a server that has not loaded it. */
 export const isScriptCall = (command: string): boolean => command === 'evalsha' || command === 'evalsha_ro';
-
-/**
- * The names of the commands that write, from the reply to `COMMAND`. Those that wait for data are left out: mostly they
- * find none, and what they took from a master that was replaced is still on the new one.
- */
-export function writingCommands(reply: unknown): Set<string> {
-  const names = (entries: unknown): string[] =>
-    (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
-      const [name, , flags, , , , , , , subcommands] = Array.isArray(entry) ? entry : [];
-      const own = String(name).toLowerCase();
-      const writes = Array.isArray(flags) && flags.includes('write') && !isWaitingCommand(own);
-      return [...(writes ? [own] : []), ...names(subcommands)];
-    });
-  return new Set(names(reply));
-}
-
-/** Whether a command waits for data, as workers of a queue do. */
-export const isWaitingCommand = (command: string): boolean =>
-  /^(?:b[lr]pop|brpoplpush|blmove|b[lz]mpop|bzpop(?:min|max)|xread(?:group)?)$/.test(command);

@@ -1,5 +1,5 @@
 import type { CommandCount, ListedClient } from '../parse/client-list';
-import { isWaitingCommand } from '../parse/monitor';
+import { KNOWN_WAITING } from '../parse/command-flags';
 import { bullQueueOf } from './bullmq';
 import { type Growth, isUpkeep, type NodeSample } from './node-sample';
 
@@ -30,15 +30,17 @@ export const isActive = ({ kind, command, idleSeconds }: ListedClient): boolean 
 /** Whether a connection waits for data, or has just done so. A worker of BullMQ leaves it unused while it has jobs. */
 export const isConsumer = (
   { name, command, blocked, idleSeconds }: ListedClient,
-  isMaster: boolean,
+  { isMaster, waiting = KNOWN_WAITING }: NodeSample,
 ): boolean =>
-  isWaitingCommand(command) &&
-  (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
+  waiting.has(command) && (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
 
 /** Commands per second. Whoever waits for data is served all the time, however seldom it sends a command. */
-export const usualRate = (clients: readonly ListedClient[]): number =>
+export const usualRate = (
+  clients: readonly ListedClient[],
+  { waiting = KNOWN_WAITING }: NodeSample,
+): number =>
   clients
-    .filter(({ kind, command }) => kind !== 'subscriber' && !isWaitingCommand(command))
+    .filter(({ kind, command }) => kind !== 'subscriber' && !waiting.has(command))
     .reduce((sum, { commands = 0, ageSeconds }) => sum + commands / Math.max(1, ageSeconds), 0);
 
 /** The parts of a program that a node has served since the last sample, and whether it refused a connection's commands. */
@@ -54,7 +56,7 @@ export function whatTheyDid(
   for (const client of clients) {
     const earlier = before?.byId.get(client.id);
     const counts = growth && (growth.commands.get(client.command) ?? { done: 0, refused: 0 });
-    const did = whatItDid(client, earlier, counts, !now.isMaster);
+    const did = whatItDid(client, earlier, counts, now);
     const part = client.kind === 'subscriber' ? SUBSCRIPTION : client.name;
     if (did === 'served') {
       served.add(part);
@@ -82,14 +84,14 @@ function whatItDid(
   client: ListedClient,
   earlier: ListedClient | undefined,
   counts: CommandCount | undefined,
-  isReplica: boolean,
+  { isMaster, waiting = KNOWN_WAITING }: NodeSample,
 ): 'served' | 'refused' | undefined {
+  const isReplica = !isMaster;
   const { kind, blocked, command, idleSeconds, commands } = client;
   // A write that is held back during a failover is blocked too.
-  if (kind === 'subscriber' || (blocked && isWaitingCommand(command))) return 'served';
+  if (kind === 'subscriber' || (blocked && waiting.has(command))) return 'served';
   // A worker of BullMQ leaves this connection unused for as long as it has jobs.
-  if (bullQueueOf(client.name) && isWaitingCommand(command) && !isReplica && !counts?.refused)
-    return 'served';
+  if (bullQueueOf(client.name) && waiting.has(command) && !isReplica && !counts?.refused) return 'served';
   if (!isActive(client)) return undefined;
   // The first sample of a node has nothing to compare with.
   if (!counts) return 'served';

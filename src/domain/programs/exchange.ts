@@ -6,7 +6,7 @@ export interface ForwardedCommand {
   readonly subcommand?: string | undefined;
   /** Its first key or channel, with one character for each byte. A long one is clipped. */
   readonly key: string | undefined;
-  /** Whether the server may hold the reply back until there is data, as for BLPOP. */
+  /** Whether it is known to wait for data, as BLPOP does. `WorkKinds` also knows those that the server has named. */
   readonly blocks: boolean;
   /** Set by CLIENT SETNAME and HELLO. */
   readonly clientName: string | undefined;

@@ -11,6 +11,8 @@ export interface NodeSample {
   /** A master and its replicas have the same. */
   readonly replicationId: string;
   readonly clients: readonly ListedClient[];
+  /** The commands that can wait for data, once a node has been asked for them. */
+  readonly waiting?: ReadonlySet<string> | undefined;
   readonly commands: ReadonlyMap<string, CommandCount>;
   /** How often it has refused commands so far, by code. */
   readonly refusals: ReadonlyMap<string, number>;

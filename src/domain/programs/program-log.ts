@@ -199,8 +199,8 @@ export class ProgramLog {
     // Looks that are late say nothing. If the node did not respond in between, it served nobody.
     const joins = wasAway ? undefined : before?.at;
     for (const [program, own] of connected) {
-      if (!before) program.usualRates.set(node, usualRate(own));
-      for (const { id } of own.filter((client) => isConsumer(client, sample.isMaster))) {
+      if (!before) program.usualRates.set(node, usualRate(own, sample));
+      for (const { id } of own.filter((client) => isConsumer(client, sample))) {
         const key = `${node} ${id}`;
         program.consumers.set(key, { from: program.consumers.get(key)?.from ?? at, to: at });
       }

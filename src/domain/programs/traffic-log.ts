@@ -2,6 +2,7 @@ import { getOrCreate } from '../cache';
 import { keyName, patternOf } from '../cluster-check/key-names';
 import { type Fault, silences } from '../drill/faults';
 import { plainClientName } from '../parse/client-list';
+import { KNOWN_WAITING } from '../parse/command-flags';
 import { LINGER_MS } from './dropped-writes';
 import type { ConnectionListener, ForwardedCommand, ForwardedReply } from './exchange';
 import {
@@ -57,10 +58,15 @@ export class TrafficLog {
   #fault: TrafficFault | undefined;
   #recoveredAt = Number.POSITIVE_INFINITY;
 
-  /** @param writing the names of the commands that write */
-  constructor(master: string, writing: ReadonlySet<string>, naming: Naming = {}) {
+  /** `writing` and `waiting` are the names of the commands that write, and of those that can wait for data. */
+  constructor(
+    master: string,
+    writing: ReadonlySet<string>,
+    naming: Naming = {},
+    waiting: ReadonlySet<string> = KNOWN_WAITING,
+  ) {
     this.#master = master;
-    this.kinds = new WorkKinds(writing);
+    this.kinds = new WorkKinds(writing, waiting);
     this.#programs = new TrafficPrograms(naming);
   }
 
@@ -234,7 +240,12 @@ export class TrafficLog {
       command.name === 'exec' ? connection.transactions.get(command) : this.kinds.shardOf(command);
     const key = shard === undefined ? kind : `${kind} ${shard}`;
     return getOrCreate(connection.work, key, () =>
-      this.#programs.assign(connection, key, command, () => new Workload(kind, shard, command.blocks)),
+      this.#programs.assign(
+        connection,
+        key,
+        command,
+        () => new Workload(kind, shard, this.kinds.blocks(command)),
+      ),
     );
   }
 
@@ -260,7 +271,7 @@ export class TrafficLog {
       program.pace.noteActivity(command.sentAt);
     }
     // A worker with nothing to do gets no reply, so reaching the master is all that it can show.
-    if (command.blocks) this.#wait(connection, workload, command.sentAt);
+    if (this.kinds.blocks(command)) this.#wait(connection, workload, command.sentAt);
   }
 
   #wait(connection: TrafficConnection, workload: Workload, at: number): void {
@@ -278,7 +289,8 @@ export class TrafficLog {
     const { kind, code, at } = reply;
     const work = this.#workOf(connection, command);
     for (const workload of waitsIn)
-      if (workload.kind === SUBSCRIPTIONS ? !reply.isSubscribed : command.blocks) waitsIn.delete(workload);
+      if (workload.kind === SUBSCRIPTIONS ? !reply.isSubscribed : this.kinds.blocks(command))
+        waitsIn.delete(workload);
     if (command.name === 'exec' || command.name === 'discard') {
       connection.queued = [];
       connection.transactions.delete(command);
@@ -297,7 +309,7 @@ export class TrafficLog {
     const isAbandoned = connection.leftAt !== undefined && this.#replaced.has(node);
     if (isAbandoned && (kind === 'error' || !isOutdated)) return;
     if (code !== undefined && REFUSAL.test(code)) {
-      if (command.blocks && code !== 'UNBLOCKED') workload.retract(node);
+      if (this.kinds.blocks(command) && code !== 'UNBLOCKED') workload.retract(node);
       refuse(work, since, node, code);
     } else if (kind === 'queued') {
       if (this.kinds.mayWrite(command)) queued.push(command);
@@ -353,7 +365,7 @@ export class TrafficLog {
     const { node, work, waitsIn } = connection;
     if (work.size === 0) this.turnAway(node);
     for (const command of connection.unanswered()) {
-      if (!command.blocks) this.#workOf(connection, command)?.workload.fail(command.sentAt);
+      if (!this.kinds.blocks(command)) this.#workOf(connection, command)?.workload.fail(command.sentAt);
     }
     const brokenAt = this.#isBroken(node) ? this.#fault?.at : undefined;
     for (const { workload } of work.values()) {

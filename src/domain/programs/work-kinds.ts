@@ -1,5 +1,6 @@
 import { getOrCreate } from '../cache';
 import { slotOf } from '../cluster-check/key-names';
+import { waitsOnRequest } from '../parse/command-flags';
 import type { SlotRange } from '../slots/slot-ranges';
 import type { ForwardedCommand } from './exchange';
 import { isUpkeep } from './node-sample';
@@ -20,12 +21,14 @@ export const SUBSCRIPTIONS = 'subscribe';
 /** Sorts commands into kinds of work, which fail separately. */
 export class WorkKinds {
   readonly #writing: ReadonlySet<string>;
+  readonly #waiting: ReadonlySet<string>;
   readonly #kinds = new Map<string, string | undefined>();
   /** For each slot, the first slot of its master. That stays the same in a failover. Undefined outside a cluster. */
   #shards: Uint16Array | undefined;
 
-  /** @param writing the names of the commands that write */
-  constructor(writing: ReadonlySet<string>) {
+  /** Takes the names of the commands that write, and of those that can wait for data. */
+  constructor(writing: ReadonlySet<string>, waiting: ReadonlySet<string>) {
+    this.#waiting = waiting;
     this.#writing = writing;
   }
 
@@ -41,8 +44,14 @@ export class WorkKinds {
    * Not by key: workers change the order of their queues, and clients subscribe again with one command for all channels.
    * @returns undefined if the command is no work
    */
-  kindOf({ name, blocks }: ForwardedCommand): string | undefined {
-    return blocks ? name : getOrCreate(this.#kinds, name, () => this.#kindOf(name));
+  kindOf(command: ForwardedCommand): string | undefined {
+    const { name } = command;
+    return this.blocks(command) ? name : getOrCreate(this.#kinds, name, () => this.#kindOf(name));
+  }
+
+  /** Whether the server may hold the reply back until there is data. */
+  blocks({ name, blocks }: ForwardedCommand): boolean {
+    return blocks || (this.#waiting.has(name) && !waitsOnRequest(name));
   }
 
   /** By its key, not by the node that it was sent to: a client without a master tries any node. */

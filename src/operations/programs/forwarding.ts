@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { writingCommands } from '../../domain/parse/monitor';
+import { waitingCommands, writingCommands } from '../../domain/parse/command-flags';
 import type { Naming } from '../../domain/programs/program-traffic';
 import { TrafficLog } from '../../domain/programs/traffic-log';
 import type { NodeSnapshot } from '../../domain/snapshot';
@@ -10,14 +10,14 @@ import { secure } from '../../redis/tls';
 /** How often the monitor's latest snapshot is checked for another master, ms. */
 export const FOLLOW_MS = 100;
 
-/** Asks a master which commands write. @throws NoRoute, NoReply, ServerError */
+/** Asks a master which commands write, and which wait for data. @throws NoRoute, NoReply, ServerError */
 export async function openTrafficLog(
   monitor: ServerAccess,
   { id, name }: NodeSnapshot,
   naming: Naming,
 ): Promise<TrafficLog> {
   const commands = await (await monitor.connectionTo(id)).run(['COMMAND']);
-  return new TrafficLog(name, writingCommands(commands), naming);
+  return new TrafficLog(name, writingCommands(commands), naming, waitingCommands(commands));
 }
 
 /**

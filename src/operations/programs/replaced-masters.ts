@@ -1,6 +1,6 @@
 import { errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
-import { writingCommands } from '../../domain/parse/monitor';
+import { writingCommands } from '../../domain/parse/command-flags';
 import { type DroppedWrites, STAYED_MS } from '../../domain/programs/dropped-writes';
 import type { NodeSample } from '../../domain/programs/node-sample';
 import type { LateWork } from '../../domain/programs/program-log';

@@ -1,7 +1,17 @@
+import { KNOWN_WAITING, waitsOnRequest } from '../../domain/parse/command-flags';
 import type { ForwardedCommand } from '../../domain/programs/exchange';
 
 /** Where a command has its first key. A number is its position. */
-type Layout = number | 'none' | 'countAt1' | 'countAt2' | 'streams' | 'client' | 'hello' | 'subcommand';
+type Layout =
+  | number
+  | 'none'
+  | 'countAt1'
+  | 'countAt2'
+  | 'streams'
+  | 'series'
+  | 'client'
+  | 'hello'
+  | 'subcommand';
 
 const layouts = (layout: Layout, names: string): [string, Layout][] =>
   names.split(' ').map((name) => [name, layout]);
@@ -17,14 +27,11 @@ const LAYOUTS: ReadonlyMap<string, Layout> = new Map([
   ...layouts('countAt1', 'lmpop msetex sintercard zdiff zinter zintercard zmpop zunion'),
   ...layouts('countAt2', 'blmpop bzmpop eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
   ...layouts('streams', 'xread xreadgroup'),
+  ...layouts('series', 'ts.read'),
   ...layouts('client', 'client'),
   ...layouts('hello', 'hello'),
   ...layouts('subcommand', 'cluster'),
 ]);
-
-const BLOCKING: ReadonlySet<string> = new Set(
-  'blpop brpop brpoplpush blmove blmpop bzmpop bzpopmin bzpopmax'.split(' '),
-);
 
 /** Collects what is kept of a command while its arguments pass by. */
 export class CommandSummary implements ForwardedCommand {
@@ -49,7 +56,7 @@ export class CommandSummary implements ForwardedCommand {
     readonly argumentCount: number,
   ) {
     this.name = name.toLowerCase();
-    this.blocks = BLOCKING.has(this.name);
+    this.blocks = KNOWN_WAITING.has(this.name) && !waitsOnRequest(this.name);
     const layout = LAYOUTS.get(this.name) ?? 1;
     this.#layout = layout;
     if (typeof layout === 'number') this.#next = layout;
@@ -79,6 +86,7 @@ export class CommandSummary implements ForwardedCommand {
       this.subcommand = word.toLowerCase();
       return 0;
     }
+    if (layout === 'series') return this.#readSeriesOption(word);
     if (layout === 'streams') return this.#readStreamOption(word.toLowerCase());
     if (layout === 'client' || layout === 'hello') return this.#readClientOption(word);
     this.#keyword = 'key';
@@ -89,6 +97,13 @@ export class CommandSummary implements ForwardedCommand {
     if (option === 'streams') this.#keyword = 'key';
     if (option === 'block') this.blocks = true;
     return option === 'group' ? 3 : 1;
+  }
+
+  /** The key is followed by a timestamp, and MAX_COUNT by a number. */
+  #readSeriesOption(word: string): number {
+    if (this.key === undefined) this.key = word;
+    else this.blocks = word.toLowerCase() === 'block';
+    return this.blocks ? 0 : 2;
   }
 
   #readClientOption(word: string): number {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ListedClient } from '../../../src/domain/parse/client-list';
-import { withoutArguments, writingCommands } from '../../../src/domain/parse/monitor';
+import { writingCommands } from '../../../src/domain/parse/command-flags';
+import { withoutArguments } from '../../../src/domain/parse/monitor';
 import { type DroppedWrites, WriteTally } from '../../../src/domain/programs/dropped-writes';
 import { worksSteadily } from '../../../src/domain/programs/judge-programs';
 import { adviceFor } from '../../../src/domain/programs/program-advice';

@@ -1,0 +1,36 @@
+/** Commands that wait for data, as workers of a queue do, for as long as a server has not named its own. */
+export const KNOWN_WAITING: ReadonlySet<string> = new Set(
+  'blpop brpop brpoplpush blmove blmovem blmpop bzmove bzmpop bzpopmin bzpopmax xread xreadgroup ts.read'.split(
+    ' ',
+  ),
+);
+
+/** Whether a command waits only if it has the option BLOCK. */
+export const waitsOnRequest = (command: string): boolean => /^(?:xread|xreadgroup|ts\.read)$/.test(command);
+
+/** The names of the commands and subcommands with a flag or ACL category, from the reply to `COMMAND`. */
+function flagged(entries: unknown, ...wanted: string[]): string[] {
+  return (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
+    const [name, , flags, , , , categories, , , subcommands] = Array.isArray(entry) ? entry : [];
+    const has = [flags, categories].flat().some((flag) => wanted.includes(flag));
+    return [...(has ? [String(name).toLowerCase()] : []), ...flagged(subcommands, ...wanted)];
+  });
+}
+
+/**
+ * The commands that can wait for data, from the reply to `COMMAND`. Redis 6.2 has only the category, and TS.READ has
+ * neither that nor the flag. WAIT and WAITAOF have them, but wait for replicas.
+ */
+export function waitingCommands(reply: unknown): Set<string> {
+  const blocking = flagged(reply, 'blocking', '@blocking').filter((name) => !/^wait(?:aof)?$/.test(name));
+  return new Set([...KNOWN_WAITING, ...blocking]);
+}
+
+/**
+ * The names of the commands that write, from the reply to `COMMAND`. Those that wait for data are left out: mostly they
+ * find none, and what they took from a master that was replaced is still on the new one.
+ */
+export function writingCommands(reply: unknown): Set<string> {
+  const waiting = waitingCommands(reply);
+  return new Set(flagged(reply, 'write').filter((name) => !waiting.has(name)));
+}

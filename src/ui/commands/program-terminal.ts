@@ -4,6 +4,7 @@ import { type BackgroundProgram, isWindows, superviseProgram } from '../../app/c
 import { terminalText } from '../../domain/quoting';
 import { localize, t } from '../localize';
 import type { ChosenProgram } from './choose-program';
+import { withPythonEnvironment } from './python-environment';
 
 const CTRL_C = '\x03';
 
@@ -43,7 +44,7 @@ export class ProgramTerminal implements Pseudoterminal {
     terminal.show(true);
     this.#print(`> ${terminalText(line)}\n\n`);
     // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe.
-    const { ELECTRON_RUN_AS_NODE: _, ...inherited } = process.env;
+    const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
     const child = spawn(line, {
       shell: true,
       cwd: folder,

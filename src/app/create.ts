@@ -117,6 +117,7 @@ export async function bringUp(
   const starting = startableNodes(there);
   const shown = {
     doing: text('Bringing up {0}', spec.name),
+    startsNodes: starting.length > 0,
     exclusive:
       there.state === 'partial' ||
       there.missing !== undefined ||

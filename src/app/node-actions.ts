@@ -164,6 +164,7 @@ export async function actOnNodes(
     const shown = {
       doing: doing(who),
       exclusive: await isExclusive(app.monitor, here),
+      startsNodes: gathers.includes('start'),
       entry: { nodes: here.map(({ node }) => node.id), gathers, ended },
     };
     inAll = (own) => runOperation(app, topology, shown, own, inner);

@@ -5,6 +5,7 @@ import { type Text, text } from '../domain/text';
 import type { Severity } from '../domain/timeline/entry';
 import type { OperationStart, Timelines } from '../monitor/timelines';
 import { clearEndedWork } from '../operations/ended-work';
+import { refreshTimeSeries } from '../operations/refresh-time-series';
 import type { Application } from './application';
 import { keepTopology } from './keep-topology';
 
@@ -22,6 +23,8 @@ interface Shown<T> {
    * time, and for operations that only read.
    */
   readonly exclusive?: boolean;
+  /** Set if it starts servers, which then know nothing of what their modules were told before. */
+  readonly startsNodes?: boolean;
   /**
    * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the timeline itself.
@@ -38,7 +41,7 @@ interface Shown<T> {
 export async function runOperation<O extends OperationContext, T>(
   app: Application,
   topology: TopologySnapshot,
-  { doing, exclusive = true, entry }: Shown<T>,
+  { doing, exclusive = true, startsNodes, entry }: Shown<T>,
   operation: O,
   act: (operation: O) => Promise<T>,
 ): Promise<T> {
@@ -49,8 +52,14 @@ export async function runOperation<O extends OperationContext, T>(
       text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
     );
   await keepTopology(app, topology, operation);
-  const told = (own: O) =>
-    entry ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => act(own)) : act(own);
+  const told = async (own: O): Promise<T> => {
+    const result = await (entry
+      ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => act(own))
+      : act(own));
+    // Other operations only read, or inject a fault.
+    if (exclusive || startsNodes) await refreshTimeSeries(monitor, topology.id);
+    return result;
+  };
   if (!exclusive) return told(operation);
   return locks.hold(monitor, topology, doing, operation, async (own) => {
     await clearEndedWork(monitor, topology.id);

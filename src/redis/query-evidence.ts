@@ -92,13 +92,13 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
   };
 }
 
-/** The version of the module `search` in a reply to MODULE LIST; undefined if it is not listed. */
-export function searchVersionIn(reply: unknown): number | undefined {
-  const search = (Array.isArray(reply) ? reply : [])
-    .map(fieldsOf)
-    .find((one) => one?.get('name') === 'search');
-  return search && Number(search.get('ver'));
+/** The version of a module in a reply to MODULE LIST; undefined if it is not listed. */
+export function moduleVersionIn(reply: unknown, name: string): number | undefined {
+  const module = (Array.isArray(reply) ? reply : []).map(fieldsOf).find((one) => one?.get('name') === name);
+  return module && Number(module.get('ver'));
 }
+
+export const searchVersionIn = (reply: unknown): number | undefined => moduleVersionIn(reply, 'search');
 
 function accessWithoutAcl(config: ReadonlyMap<string, string>): ServerAccess {
   return { unnamed: config.get('requirepass') ? 'password' : 'open', users: undefined };

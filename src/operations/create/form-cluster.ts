@@ -13,6 +13,7 @@ import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { type NodeHandle, readClusterView } from '../node-handle';
+import { refreshTimeSeriesOn } from '../refresh-time-series';
 import { NotYet, waitUntil } from '../wait';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
 import { SERVER_GID, SERVER_UID } from './inspect-image';
@@ -56,6 +57,7 @@ async function form(
   await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
   await announceReplicas(nodes, operation.signal);
   await Promise.all(nodes.map((m) => settle(m, spec)));
+  await Promise.all(nodes.map((m) => refreshTimeSeriesOn(m.connection)));
 }
 
 /**

@@ -5,6 +5,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import { countSlots } from '../../domain/slots/slot-ranges';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
+import { searchFaults } from '../search-faults';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
 import { moveKeyByKey, type SlotTransfer } from './key-by-key';
@@ -73,7 +74,8 @@ export async function moveSlots(
       return longestMs;
     },
   );
-  return { ...result, moves: moved };
+  const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
+  return { ...result, moves: moved, remarks: [...result.remarks, ...faults] };
 }
 
 /** @returns the longest time that a source was blocked, in ms. @throws LossRefused, Failure, Cancelled */

@@ -4,9 +4,10 @@ import { monitoredName } from '../../domain/node-health';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Shape } from '../../domain/spec';
-import { text } from '../../domain/text';
+import { render, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
 import { isData, type NodeHandle, nodeHandles } from '../node-handle';
+import { searchFaults } from '../search-faults';
 import { checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */
@@ -29,7 +30,15 @@ export async function verifyTopology(
   operation.step(text('Checking {0}', topology.name));
   const checks = await verifyRunning(monitor, topology, operation.signal, writes, true);
   const asked = topology.shape === 'cluster' ? await monitor.askAll(topologyId) : undefined;
-  return [checkRunning({ nodes: allNodesOf(topology) }), ...checks, ...(asked ? checkOpenSlots(asked) : [])];
+  const ofCluster = asked ? [...checkOpenSlots(asked), ...(await checkSearch(monitor, asked))] : [];
+  return [checkRunning({ nodes: allNodesOf(topology) }), ...checks, ...ofCluster];
+}
+
+async function checkSearch(monitor: ServerAccess, topology: TopologySnapshot): Promise<Check[]> {
+  const evidence = (await searchFaults(monitor, topology)).map((fault) => render(fault));
+  return evidence.length === 0
+    ? []
+    : [{ what: text('Searches find each document once'), outcome: 'failed', evidence }];
 }
 
 /** A cluster with partly migrated slots serves clients and so is ready, but `redis-cli --cluster check` fails it too. */

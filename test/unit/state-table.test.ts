@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program';
-import { OUTCOMES, OUTCOMES_OF, STATE_NAMES } from '../engine/states/table';
+import { MERGE_CELLS, OUTCOMES, OUTCOMES_OF, STATE_NAMES } from '../engine/states/table';
 import { projectDir } from '../lab/paths';
 
 test('the table of states has a row for every command of the command line', async () => {
@@ -14,6 +14,12 @@ test('the table of states has a row for every command of the command line', asyn
 test('every row has an outcome for every state', () => {
   for (const [row, outcomes] of OUTCOMES_OF)
     expect(outcomes, row).toEqual(STATE_NAMES.map(() => expect.toBeOneOf([...OUTCOMES])));
+});
+
+test.each(STATE_NAMES)('one cell for each outcome of "%s" guards every change', (state) => {
+  const outcomeOf = (command: string) => OUTCOMES_OF.get(command)?.[STATE_NAMES.indexOf(state)];
+  const all = new Set([...OUTCOMES_OF.keys()].map(outcomeOf));
+  expect(MERGE_CELLS[state].map(outcomeOf).sort()).toEqual([...all].sort());
 });
 
 test('every state is run by one test file', () => {

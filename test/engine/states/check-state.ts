@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { existing } from '../../../src/domain/failure';
 import type { Shape } from '../../../src/domain/spec';
 import { resultsDir } from '../../lab/paths';
@@ -9,7 +9,7 @@ import { mustRun, type Result, runInProcess } from './in-process';
 import { Stage } from './stage';
 import { STATES, type State } from './states';
 import type { Subject } from './subject';
-import { OUTCOMES_OF, type Outcome, STATE_NAMES, type StateName } from './table';
+import { MERGE_CELLS, OUTCOMES_OF, type Outcome, STATE_NAMES, type StateName } from './table';
 
 /** A command that is still waiting after this time fails its cell. It is less than any wait for readiness. */
 const TIME_LIMIT = ['--timeout', '50s'];
@@ -147,35 +147,45 @@ export function checkState(name: StateName): void {
   afterEach(() => void vi.unstubAllEnvs());
   afterAll(() => discardShared().finally(() => stage.dispose()));
 
-  for (const cell of cellsOf(name))
-    test(`${cell.name}: ${cell.outcome} (${cell.shape})`, async () => {
-      const hasLeftState = state.isTemporary && !(await shared?.look())?.temporary;
-      if (cell.changes || shared?.spec.shape !== cell.shape || hasLeftState) await discardShared();
-      // Each wait takes ten seconds. `up` and the shared topology meet the lease of the killed process.
-      stage.skipsLapse = cell.changes && cell.name !== 'up';
-      const subject = shared ?? (await state.reach(stage, cell.shape));
-      if (!cell.changes) shared = subject;
-      try {
-        await checkCell(cell, subject);
-      } finally {
-        if (subject !== shared) await discard(subject);
+  function declare(cells: readonly Cell[]): void {
+    for (const cell of cells)
+      test(`${cell.name}: ${cell.outcome} (${cell.shape})`, async () => {
+        const hasLeftState = state.isTemporary && !(await shared?.look())?.temporary;
+        if (cell.changes || shared?.spec.shape !== cell.shape || hasLeftState) await discardShared();
+        // Each wait takes ten seconds. `up` and the shared topology meet the lease of the killed process.
+        stage.skipsLapse = cell.changes && cell.name !== 'up';
+        const subject = shared ?? (await state.reach(stage, cell.shape));
+        if (!cell.changes) shared = subject;
+        try {
+          await checkCell(cell, subject);
+        } finally {
+          if (subject !== shared) await discard(subject);
+        }
+      });
+
+    if (!cells.some(({ outcome }) => outcome === 'no') || state.advice) return;
+    test('the commands that the refusals propose work', async () => {
+      await discardShared();
+      const lines = [...proposed];
+      proposed.clear();
+      expect(lines).not.toEqual([]);
+      for (const [line, shape] of lines) {
+        const subject = await state.reach(stage, shape);
+        try {
+          const { code, output } = await run(line.replace('NAME', subject.argument).split(' '));
+          expect(code, output).toBe(0);
+          await mustRun('verify', subject.name);
+          await subject.expectKeys(subject.keys);
+        } finally {
+          await discard(subject);
+        }
       }
     });
+  }
 
-  if (!cellsOf(name).some(({ outcome }) => outcome === 'no') || state.advice) return;
-  test('the commands that the refusals propose work', async () => {
-    await discardShared();
-    expect([...proposed.keys()]).not.toEqual([]);
-    for (const [line, shape] of proposed) {
-      const subject = await state.reach(stage, shape);
-      try {
-        const { code, output } = await run(line.replace('NAME', subject.argument).split(' '));
-        expect(code, output).toBe(0);
-        await mustRun('verify', subject.name);
-        await subject.expectKeys(subject.keys);
-      } finally {
-        await discard(subject);
-      }
-    }
-  });
+  const guardsEveryChange = (cell: Cell): boolean => MERGE_CELLS[name].includes(cell.name);
+  declare(cellsOf(name).filter(guardsEveryChange));
+  describe('further commands', { tags: ['release'] }, () =>
+    declare(cellsOf(name).filter((cell) => !guardsEveryChange(cell))),
+  );
 }

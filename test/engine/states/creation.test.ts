@@ -3,6 +3,7 @@ import { existing } from '../../../src/domain/failure';
 import { nodeCount } from '../../../src/domain/spec';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { readTopologyFile } from '../../../src/domain/topology-file';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { mustRun, runInProcess } from './in-process';
 import { Stage } from './stage';
 import { createUntil, killedAt, optionsFor, STATES } from './states';
@@ -12,7 +13,7 @@ const stage = new Stage();
 afterEach(() => stage.clear());
 afterAll(() => stage.dispose());
 
-test('up finishes a creation that was killed when it had only a network', async () => {
+test('up finishes a creation that was killed when it had only a network', { tags: ['release'] }, async () => {
   const spec = await stage.spec('replication', { replicas: 0 });
   await createUntil(stage, spec, '(1 of');
   expect(await stage.fixture.leftovers(spec.name)).toEqual([`network ${spec.name}`]);
@@ -31,7 +32,7 @@ test('up finishes a creation that was killed between two containers, as it was a
   expect(now).toEqual(spec);
 });
 
-test.each(['running', 'removed'])(
+testRows([forRelease(['running']), ['removed']])(
   'up keeps a key in an unfinished topology whose node is %s',
   async (node) => {
     const spec = await stage.spec('replication', { replicas: 3 });
@@ -52,7 +53,7 @@ test.each(['running', 'removed'])(
   },
 );
 
-test('a node whose container was removed is still exported and explained', async () => {
+test('a node whose container was removed is still exported and explained', { tags: ['core'] }, async () => {
   const subject = await STATES.healthy.reach(stage, 'replication');
   const { name, spec } = subject;
   const removed = subject.replica(-1);

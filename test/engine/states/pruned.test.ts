@@ -1,4 +1,4 @@
 import { describe } from 'vitest';
 import { checkState } from './check-state';
 
-describe('only volumes left', { tags: ['core'] }, () => checkState('only volumes left'));
+describe('only volumes left', () => checkState('only volumes left'));

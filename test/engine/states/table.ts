@@ -76,6 +76,28 @@ report           | ok      fail    fail      ok     fail    fail  fail ok    ok 
 mcp              | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
 `;
 
+/**
+ * The commands whose cells guard every change: one for each outcome of a state. The other cells run before a release. An
+ * `ok` is the way out of the state where there is one.
+ */
+export const MERGE_CELLS: Readonly<Record<StateName, readonly string[]>> = {
+  healthy: ['failover', 'repair'],
+  stopped: ['start', 'backup', 'ls', 'status', 'stop'],
+  'one node stopped': ['backup', 'add', 'diagnose', 'verify', 'unpause'],
+  'one node gone with its volume': ['export', 'repair'],
+  'only volumes left': ['up', 'env', 'explain', 'status', 'stop'],
+  'creation killed early': ['repair', 'cli', 'logs', 'verify', 'stop'],
+  'creation killed late': ['up', 'backup', 'env', 'report', 'unpause'],
+  'left for reuse': ['stop', 'ls', 'start'],
+  'left by a killed run': ['run', 'repair'],
+  'restore interrupted': ['restore', 'backup', 'status', 'start'],
+  'restore running in another process': ['status', 'down', 'repair'],
+  'slots half moved': ['repair', 'remove-node', 'mcp', 'verify', 'start'],
+  'exercise in progress': ['cli', 'apply', 'export', 'status', 'repair'],
+  'created elsewhere': ['traffic', 'down', 'repair', 'reshard'],
+  'watched by address': ['status', 'stop'],
+};
+
 /** The outcomes of each command, in the order of {@link STATE_NAMES}. */
 export const OUTCOMES_OF: ReadonlyMap<string, readonly Outcome[]> = new Map(
   TABLE.trim()

@@ -11,7 +11,7 @@ import { atNewPoint } from './interrupt';
 
 /** A process that applies a request, and is killed at a point that it prints. */
 async function main(): Promise<void> {
-  const { id, request, passed } = JSON.parse(process.argv[2] ?? '');
+  const { id, request, passed, steps } = JSON.parse(process.argv[2] ?? '');
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
@@ -22,10 +22,14 @@ async function main(): Promise<void> {
     signal: NEVER,
     step: () => {},
   });
-  const step = atNewPoint(passed, (point) => {
-    writeSync(1, point);
-    process.kill(process.pid, 'SIGKILL');
-  });
+  const step = atNewPoint(
+    passed,
+    (point) => {
+      writeSync(1, point);
+      process.kill(process.pid, 'SIGKILL');
+    },
+    new RegExp(steps),
+  );
   await proposal.run({ signal: NEVER, step });
   await app.close();
   process.exit(0);

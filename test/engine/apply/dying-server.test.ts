@@ -9,7 +9,8 @@ import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { isMaster } from '../../fixtures/checked-data';
 import { node, quickFailover, work } from '../../fixtures/fixture';
-import { atNewPoint } from './interrupt';
+import { forRelease, testRows } from '../../fixtures/variants';
+import { atNewPoint, EVERY_STEP } from './interrupt';
 
 const fixture = new ApplyFixture();
 const request = only({ image: 'redis:8.0', extraConfig: ['hz 20'] });
@@ -55,32 +56,39 @@ async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promi
   await expectKept();
 }
 
-test.each<[string, Shape, Partial<Spec>]>([
-  ['master', 'replication', { replicas: 1 }],
-  ['replica', 'replication', { replicas: 1 }],
-  ['master', 'cluster', { masters: 1, replicasPerMaster: 1 }],
+testRows<[role: string, Shape, steps: RegExp, leastKills: number, Partial<Spec>]>([
+  ['master', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }],
+  ['replica', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }],
+  forRelease(['master', 'replication', EVERY_STEP, 7, { replicas: 1 }]),
+  forRelease(['replica', 'replication', EVERY_STEP, 7, { replicas: 1 }]),
+  forRelease(['master', 'cluster', EVERY_STEP, 7, { masters: 1, replicasPerMaster: 1 }]),
 ])(
-  'an upgrade keeps the data although the %s dies again and again (%s)',
-  (role, shape, size) =>
+  'an upgrade keeps the data although the %s dies again and again (%s, at steps %s)',
+  (role, shape, steps, leastKills, size) =>
     expectUpgrade(shape, size, async () => {
       const passed: string[] = [];
       for (let runs = 0; runs === passed.length; runs++) {
         const failure = await applyAndKill(role, (kill) =>
-          atNewPoint(passed, (point) => {
-            passed.push(point);
-            kill();
-          }),
+          atNewPoint(
+            passed,
+            (point) => {
+              passed.push(point);
+              kill();
+            },
+            steps,
+          ),
         );
         expect(String(failure)).not.toMatch(/Timed out.*interrupted failover/);
         await startAll();
       }
-      expect(passed.length).toBeGreaterThan(6);
+      expect(passed.length).toBeGreaterThanOrEqual(leastKills);
     }),
   600_000,
 );
 
 test(
   'an upgrade is finished right after the return of a master that the sentinels have replaced',
+  { tags: ['release'], timeout: 300_000 },
   () =>
     expectUpgrade('sentinel', { ...quickFailover(4000), replicas: 1, sentinels: 1, quorum: 1 }, async () => {
       const failure = await applyAndKill('master', (kill) => ({ key }) => {
@@ -91,5 +99,4 @@ test(
       await startAll();
       await fixture.apply(request);
     }),
-  300_000,
 );

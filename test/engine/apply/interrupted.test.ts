@@ -15,7 +15,7 @@ import { countSlots } from '../../../src/domain/slots/slot-ranges';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { projectDir } from '../../lab/paths';
-import { atNewPoint } from './interrupt';
+import { atNewPoint, EVERY_STEP } from './interrupt';
 
 const fixture = new ApplyFixture();
 const folder = mkdtempSync(join(tmpdir(), 'apply-'));
@@ -37,10 +37,13 @@ beforeAll(async () => {
 }, 60_000);
 
 /** @returns the point at which it was interrupted; empty if there was none left */
-type Attempt = (request: ApplyRequest, passed: readonly string[]) => Promise<string>;
+type Attempt = (request: ApplyRequest, passed: readonly string[], steps: RegExp) => Promise<string>;
 
-const killed: Attempt = async (request, passed) => {
-  const child = spawn(process.execPath, [script, JSON.stringify({ id: fixture.id, request, passed })]);
+const killed: Attempt = async (request, passed, steps) => {
+  const child = spawn(process.execPath, [
+    script,
+    JSON.stringify({ id: fixture.id, request, passed, steps: steps.source }),
+  ]);
   const [point, errors, [code]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
@@ -53,67 +56,94 @@ const killed: Attempt = async (request, passed) => {
   return point;
 };
 
-const canceled: Attempt = async (request, passed) => {
+const canceled: Attempt = async (request, passed, steps) => {
   const controller = new AbortController();
   let point = '';
-  const step = atNewPoint(passed, (reached) => {
-    point = reached;
-    controller.abort();
-  });
+  const step = atNewPoint(
+    passed,
+    (reached) => {
+      point = reached;
+      controller.abort();
+    },
+    steps,
+  );
   await (await fixture.propose(request)).run({ signal: controller.signal, step }).catch((error: unknown) => {
     if (!(error instanceof Cancelled)) throw error;
   });
   return point;
 };
 
-describe.each([
-  ['killed', killed, 'redis:7.0'],
-  ['canceled', canceled, 'valkey/valkey:9.1'],
-])('%s at every step, applying again finishes', (_, attempt, image) => {
-  async function persist(request: ApplyRequest): Promise<void> {
+/** Applies a request again and again, and interrupts each run at a new one of these steps. */
+const persisting =
+  (attempt: Attempt, steps: RegExp, leastRuns: number) =>
+  async (request: ApplyRequest): Promise<void> => {
     const passed: string[] = [];
     do {
       passed.push(
-        await attempt(request, passed).catch((cause: unknown) => {
+        await attempt(request, passed, steps).catch((cause: unknown) => {
           throw new Error(`failed after:\n${passed.join('\n')}`, { cause });
         }),
       );
     } while (passed.at(-1));
-    expect(passed.length).toBeGreaterThan(4);
+    expect(passed.length).toBeGreaterThanOrEqual(leastRuns);
     expect(await fixture.propose(request)).toMatchObject({ changes: false });
     const volumes = (await fixture.leftovers(fixture.id)).filter((one) => one.startsWith('volume'));
     expect(volumes, 'one per node, and the spec').toHaveLength(fixture.get(fixture.id).nodes.length + 1);
-  }
+  };
 
-  test('growing and shrinking a cluster', async () => {
-    await fixture.begin('cluster', image, { masters: 1, replicasPerMaster: 1 });
-    const expectKept = await fixture.fill(6);
-    await persist(only({ masters: 2, persistence: 'rdb' }));
-    expect(slotsByMaster(fixture.get(fixture.id)).map(({ slots }) => countSlots(slots) > 8000)).toEqual([
-      true,
-      true,
-    ]);
-    expect(await fixture.setting('appendonly')).toEqual(Array(4).fill('no'));
-    await expectKept();
-    await persist(only({ masters: 1 }));
-    expect(sizesOf(fixture.get(fixture.id))).toMatchObject({ masters: 1, replicas: 1 });
-    await expectKept();
-  }, 900_000);
+type Persist = ReturnType<typeof persisting>;
 
-  test('a new version, new settings and fewer nodes under sentinels', async () => {
-    await fixture.begin('sentinel', 'redis:7.0', { replicas: 2, sentinels: 2 });
-    const created = fixture.get(fixture.id);
-    onTestFinished(() => deleteBackupsOf(fixture.app, created));
-    const expectKept = await fixture.fill(7);
-    await persist(
-      only({ image: 'redis:8.0', replicas: 1, sentinels: 1, extraConfig: ['databases 20', 'hz 20'] }),
-    );
-    expect(fixture.get(fixture.id).nodes.map(({ container }) => container?.image)).toEqual(
-      Array(3).fill('redis:8.0'),
-    );
-    expect([await fixture.setting('databases'), await fixture.setting('hz')].flat()).toEqual(
-      Array(4).fill('20'),
-    );
-    await expectKept();
-  }, 900_000);
+async function growAndShrink(image: string, persist: Persist): Promise<void> {
+  await fixture.begin('cluster', image, { masters: 1, replicasPerMaster: 1 });
+  const expectKept = await fixture.fill(6);
+  await persist(only({ masters: 2, persistence: 'rdb' }));
+  expect(slotsByMaster(fixture.get(fixture.id)).map(({ slots }) => countSlots(slots) > 8000)).toEqual([
+    true,
+    true,
+  ]);
+  expect(await fixture.setting('appendonly')).toEqual(Array(4).fill('no'));
+  await expectKept();
+  await persist(only({ masters: 1 }));
+  expect(sizesOf(fixture.get(fixture.id))).toMatchObject({ masters: 1, replicas: 1 });
+  await expectKept();
+}
+
+async function upgradeAndShrink(persist: Persist): Promise<void> {
+  await fixture.begin('sentinel', 'redis:7.0', { replicas: 2, sentinels: 2 });
+  const created = fixture.get(fixture.id);
+  onTestFinished(() => deleteBackupsOf(fixture.app, created));
+  const expectKept = await fixture.fill(7);
+  await persist(
+    only({ image: 'redis:8.0', replicas: 1, sentinels: 1, extraConfig: ['databases 20', 'hz 20'] }),
+  );
+  expect(fixture.get(fixture.id).nodes.map(({ container }) => container?.image)).toEqual(
+    Array(3).fill('redis:8.0'),
+  );
+  expect([await fixture.setting('databases'), await fixture.setting('hz')].flat()).toEqual(
+    Array(4).fill('20'),
+  );
+  await expectKept();
+}
+
+describe('interrupted at the riskiest steps, applying again finishes', { timeout: 300_000 }, () => {
+  test('killed while growing and shrinking a cluster', () =>
+    growAndShrink(
+      'valkey/valkey:9.1',
+      persisting(killed, /^(Joining the cluster|The other nodes forget)/, 2),
+    ));
+  test('canceled while it fails over to a new version', () =>
+    upgradeAndShrink(persisting(canceled, /^Failing over/, 2)));
 });
+
+describe.each([
+  ['killed', killed, 'redis:7.0'],
+  ['canceled', canceled, 'valkey/valkey:9.1'],
+])(
+  '%s at every step, applying again finishes',
+  { tags: ['release'], timeout: 900_000 },
+  (_, attempt, image) => {
+    const persist = persisting(attempt, EVERY_STEP, 5);
+    test('growing and shrinking a cluster', () => growAndShrink(image, persist));
+    test('a new version, new settings and fewer nodes under sentinels', () => upgradeAndShrink(persist));
+  },
+);

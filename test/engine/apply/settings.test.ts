@@ -90,7 +90,10 @@ test('a crash right after persistence was switched loses nothing', async () => {
   }
 }, 180_000);
 
-test('a setting changed by hand is a difference, which only a request about it undoes', async () => {
+test('a setting changed by hand is a difference, which only a request about it undoes', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const fields = {
     replicas: 1,
     auth: 'users',
@@ -108,9 +111,12 @@ test('a setting changed by hand is a difference, which only a request about it u
   ]);
   await fixture.apply(unedited);
   expect(await fixture.setting('repl-backlog-size')).toEqual([mb(2), mb(2)]);
-}, 120_000);
+});
 
-test('lines that need a restart are added and removed, and reach nodes that are added later', async () => {
+test('lines that need a restart are added and removed, and reach nodes that are added later', {
+  tags: ['release'],
+  timeout: 240_000,
+}, async () => {
   await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
   const expectKept = await fixture.fill(4);
   await fixture.apply(only({ extraConfig: ['databases 32', 'rename-command LOLWUT ""', 'hz 20'] }));
@@ -122,13 +128,16 @@ test('lines that need a restart are added and removed, and reach nodes that are 
   expect(await fixture.setting('databases')).toEqual(['16', '16']);
   for (const node of fixture.dataNodes) await fixture.run(node, 'LOLWUT');
   await expectKept();
-}, 240_000);
+});
 
-test('lines that a server overrides or ignores cause no restart', async () => {
+test('lines that a server overrides or ignores cause no restart', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await fixture.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
   const request = only({ extraConfig: ['databases 4', 'lua-replicate-commands yes'] });
   expect((await fixture.propose(request)).lines.map((line) => render(line))).toEqual([
     expect.stringContaining('need no change'),
   ]);
   await fixture.apply(request);
-}, 120_000);
+});

@@ -30,7 +30,10 @@ testRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
   300_000,
 );
 
-test('a single server becomes a Sentinel topology, whose size and timeouts then change', async () => {
+test('a single server becomes a Sentinel topology, whose size and timeouts then change', {
+  tags: ['release'],
+  timeout: 300_000,
+}, async () => {
   await fixture.begin('replication', 'redis:8.0', { replicas: 0 });
   const expectKept = await fixture.fill(5);
   const option = (name: string): Promise<unknown[]> =>
@@ -52,9 +55,12 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
   expect(await option('num-slaves')).toEqual(['1']);
   expect(await option('down-after-milliseconds')).toEqual(['15000']);
   await expectKept();
-}, 300_000);
+});
 
-test('a new shard says so if, and only if, it lacks the search indexes', async () => {
+test('a new shard says so if, and only if, it lacks the search indexes', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   await fixture.begin('cluster', process.env.LAB_MODULES_IMAGE ?? 'redis:8.0', {
     masters: 1,
     replicasPerMaster: 0,
@@ -70,4 +76,4 @@ test('a new shard says so if, and only if, it lacks the search indexes', async (
   expect(said.includes(`without the search indexes of ${master.name} (books)`)).toBe(
     lists.some((list) => !String(list).includes('books')),
   );
-}, 120_000);
+});

@@ -12,6 +12,7 @@ import { BackedOut } from '../../../src/operations/restart/restart-all';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { backupsOf, isMaster, versions } from '../../fixtures/checked-data';
 import { pollTopology, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new ApplyFixture();
 afterEach(async () => {
@@ -48,9 +49,9 @@ async function whileSending<T>(
   }
 }
 
-test.each([
+testRows<[string, string[]]>([
   ['redis:8.0', []],
-  ['valkey/valkey:9.1', ['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']],
+  forRelease(['valkey/valkey:9.1', ['aof-use-rdb-preamble no', 'rename-command BGREWRITEAOF ""']]),
 ])(
   'a single server keeps writes that its new version cannot replay: %s starts from a snapshot with %j',
   async (image, extraConfig) => {
@@ -66,71 +67,68 @@ test.each([
   LONG,
 );
 
-test(
-  'a command that is in the append-only files can be disabled',
-  async () => {
-    await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
-    await fixture.run(fixture.master(fixture.id), 'FLUSHALL');
-    const expectKept = await fixture.fill(1);
-    await fixture.apply(only({ extraConfig: ['rename-command FLUSHALL ""'] }));
-    await expectKept();
-  },
-  LONG,
-);
+test('a command that is in the append-only files can be disabled', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
+  await fixture.run(fixture.master(fixture.id), 'FLUSHALL');
+  const expectKept = await fixture.fill(1);
+  await fixture.apply(only({ extraConfig: ['rename-command FLUSHALL ""'] }));
+  await expectKept();
+});
 
 const CONDITIONAL = [
   ['SET', 'order', 'open'],
   ['SET', 'order', 'paid', 'IFEQ', 'open'],
 ];
 
-test(
-  'a change is taken back if a replica rejects what clients write',
-  async () => {
-    await fixture.begin('replication', 'valkey/valkey:8.1', { replicas: 1 });
-    const master = fixture.master(fixture.id);
-    const failure = await whileSending(
-      master,
-      () => CONDITIONAL,
-      () => fixture.apply(only({ image: 'redis:8.0' })).catch((error: unknown) => error),
-    );
-    expect(failure).toBeInstanceOf(BackedOut);
-    expect(String(failure)).toMatch(/rejects writes.*syntax error.*'set'/);
-    expect(adviceOf(failure)).toContain('Stop the programs that send such writes');
-    await pollTopology(fixture.monitor, fixture.id);
-    expect(versions(fixture.get(fixture.id))).toEqual(['valkey 8']);
-    expect(fixture.master(fixture.id).id).toBe(master.id);
-    expect(fixture.get(fixture.id).unfinishedChange).toBeUndefined();
-    await expect.poll(() => fixture.run(replica(), 'GET', 'order')).toBe('paid');
-  },
-  LONG,
-);
+test('a change is taken back if a replica rejects what clients write', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'valkey/valkey:8.1', { replicas: 1 });
+  const master = fixture.master(fixture.id);
+  const failure = await whileSending(
+    master,
+    () => CONDITIONAL,
+    () => fixture.apply(only({ image: 'redis:8.0' })).catch((error: unknown) => error),
+  );
+  expect(failure).toBeInstanceOf(BackedOut);
+  expect(String(failure)).toMatch(/rejects writes.*syntax error.*'set'/);
+  expect(adviceOf(failure)).toContain('Stop the programs that send such writes');
+  await pollTopology(fixture.monitor, fixture.id);
+  expect(versions(fixture.get(fixture.id))).toEqual(['valkey 8']);
+  expect(fixture.master(fixture.id).id).toBe(master.id);
+  expect(fixture.get(fixture.id).unfinishedChange).toBeUndefined();
+  await expect.poll(() => fixture.run(replica(), 'GET', 'order')).toBe('paid');
+});
 
-test(
-  'a change is taken back if a replica still differs after a new copy, and no rejected writes are blamed',
-  async () => {
-    await fixture.begin('replication', 'redis:8.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
-    const compare = compareReplica;
-    const spy = vi.spyOn(comparison, 'compareReplica').mockImplementation(async (...args) => {
-      await fixture.run(replica(), 'SET', 'stray', '1');
-      return compare(...args);
-    });
-    onTestFinished(() => spy.mockRestore());
-    const failure = await fixture
-      .apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }))
-      .catch((error: unknown) => error);
-    expect(failure).toBeInstanceOf(BackedOut);
-    expect(String(failure)).toMatch(/does not have the same data.*stray/);
-    expect(adviceOf(failure)).toBe(
-      'The change was rolled back, and no data was lost. Choose another image or other settings.',
-    );
-    expect(await fixture.setting('databases')).toEqual(['16', '16']);
-  },
-  LONG,
-);
+test('a change is taken back if a replica still differs after a new copy, and no rejected writes are blamed', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
+  const compare = compareReplica;
+  const spy = vi.spyOn(comparison, 'compareReplica').mockImplementation(async (...args) => {
+    await fixture.run(replica(), 'SET', 'stray', '1');
+    return compare(...args);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const failure = await fixture
+    .apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }))
+    .catch((error: unknown) => error);
+  expect(failure).toBeInstanceOf(BackedOut);
+  expect(String(failure)).toMatch(/does not have the same data.*stray/);
+  expect(adviceOf(failure)).toBe(
+    'The change was rolled back, and no data was lost. Choose another image or other settings.',
+  );
+  expect(await fixture.setting('databases')).toEqual(['16', '16']);
+});
 
-test.each<[Shape, Partial<Spec>]>([
+testRows<[Shape, Partial<Spec>]>([
   ['replication', { replicas: 1 }],
-  ['cluster', { masters: 1, replicasPerMaster: 1 }],
+  forRelease(['cluster', { masters: 1, replicasPerMaster: 1 }]),
 ])(
   'in %s, a write that is rejected after the comparison still stops the failover',
   async (shape, size) => {
@@ -152,9 +150,9 @@ test.each<[Shape, Partial<Spec>]>([
   LONG,
 );
 
-test.each<[Shape, Partial<Spec>]>([
+testRows<[Shape, Partial<Spec>]>([
   ['replication', { replicas: 1 }],
-  ['cluster', { masters: 1, replicasPerMaster: 1, persistence: 'rdb' }],
+  forRelease(['cluster', { masters: 1, replicasPerMaster: 1, persistence: 'rdb' }]),
 ])(
   'an upgrade of %s with no way back can be backed out until its master has it',
   async (shape, size) => {
@@ -187,25 +185,24 @@ test(
   LONG,
 );
 
-test(
-  'a replica that differs after its restart copies its master anew before it takes over',
-  async () => {
-    await fixture.begin('replication', 'redis:8.0', {
-      replicas: 1,
-      persistence: 'rdb',
-      extraConfig: ['replica-read-only no'],
-    });
-    await fixture.run(fixture.master(fixture.id), 'SET', 'k', 'right');
-    await fixture.run(fixture.master(fixture.id), 'WAIT', '1', '2000');
-    await fixture.run(replica(), 'SET', 'k', 'wrong');
-    await fixture.apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }));
-    expect(await Promise.all(fixture.dataNodes.map((node) => fixture.run(node, 'GET', 'k')))).toEqual([
-      'right',
-      'right',
-    ]);
-  },
-  LONG,
-);
+test('a replica that differs after its restart copies its master anew before it takes over', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', {
+    replicas: 1,
+    persistence: 'rdb',
+    extraConfig: ['replica-read-only no'],
+  });
+  await fixture.run(fixture.master(fixture.id), 'SET', 'k', 'right');
+  await fixture.run(fixture.master(fixture.id), 'WAIT', '1', '2000');
+  await fixture.run(replica(), 'SET', 'k', 'wrong');
+  await fixture.apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }));
+  expect(await Promise.all(fixture.dataNodes.map((node) => fixture.run(node, 'GET', 'k')))).toEqual([
+    'right',
+    'right',
+  ]);
+});
 
 test(
   'the comparison finds a difference in each type, and none in keys that clients keep changing',
@@ -247,6 +244,7 @@ test(
 
 test.each([0, 1])(
   'a full cache with %i replicas takes every kind of change while it evicts',
+  { tags: ['release'], timeout: LONG },
   async (replicas) => {
     const policy = 'maxmemory-policy allkeys-lru';
     await fixture.begin('replication', 'redis:7.0', { replicas, maxmemoryMb: 8, extraConfig: [policy] });
@@ -275,15 +273,13 @@ test.each([0, 1])(
     expect(versions(fixture.get(fixture.id))).toEqual(['redis 8']);
     expect(await fixture.run(fixture.master(fixture.id), 'DBSIZE')).toBeGreaterThan(3000);
   },
-  LONG,
 );
 
-test(
-  'more replicas than there are spare ports are refused by the plan',
-  async () => {
-    await fixture.begin('sentinel', 'redis:8.0', { clients: 'host', replicas: 1, sentinels: 1, quorum: 1 });
-    await expect(fixture.propose(only({ replicas: 5 }))).rejects.toThrow('4 needed, 3 left');
-    expect((await fixture.propose(only({ replicas: 4 }))).lines).toHaveLength(3);
-  },
-  LONG,
-);
+test('more replicas than there are spare ports are refused by the plan', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('sentinel', 'redis:8.0', { clients: 'host', replicas: 1, sentinels: 1, quorum: 1 });
+  await expect(fixture.propose(only({ replicas: 5 }))).rejects.toThrow('4 needed, 3 left');
+  expect((await fixture.propose(only({ replicas: 4 }))).lines).toHaveLength(3);
+});

@@ -61,51 +61,49 @@ test(
   LONG,
 );
 
-test(
-  'a copy gets the settings and users that were set by hand, and names the rest',
-  async () => {
-    await fixture.begin('replication', 'redis:8.0', { replicas: 0, auth: 'users', tls: true });
-    const master = fixture.master(fixture.id);
-    await fixture.run(master, 'CONFIG', 'SET', 'notify-keyspace-events', 'Ex', 'maxmemory', '100mb');
-    await fixture.run(master, 'ACL', 'SETUSER', 'shop', 'on', '>secret', '~*', '+get');
-    const source = fixture.get(fixture.id);
-    const wanted = {
-      ...(await fixture.spec('cluster', 'redis:8.0', { masters: 2, replicasPerMaster: 0 })),
-      name: source.name,
-    };
-    const copy = await (await proposeCopy(fixture.app, source, { wanted, name: `${source.name}-2` })).run(
-      work(),
-    );
-    onTestFinished(() => removeTopology(fixture.monitor, copy.id, work()));
-    expect(said(copy.remarks)).toContain('copied too: notify-keyspace-events, user shop.');
-    expect(said(copy.remarks)).toContain('not copied: maxmemory.');
-    for (const node of fixture.get(copy.id).nodes) {
-      expect(await fixture.run(node, 'CONFIG', 'GET', 'notify-keyspace-events')).toContain('xE');
-      expect(await fixture.run(node, 'ACL', 'USERS')).toContain('shop');
-    }
-  },
-  LONG,
-);
+test('a copy gets the settings and users that were set by hand, and names the rest', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', { replicas: 0, auth: 'users', tls: true });
+  const master = fixture.master(fixture.id);
+  await fixture.run(master, 'CONFIG', 'SET', 'notify-keyspace-events', 'Ex', 'maxmemory', '100mb');
+  await fixture.run(master, 'ACL', 'SETUSER', 'shop', 'on', '>secret', '~*', '+get');
+  const source = fixture.get(fixture.id);
+  const wanted = {
+    ...(await fixture.spec('cluster', 'redis:8.0', { masters: 2, replicasPerMaster: 0 })),
+    name: source.name,
+  };
+  const copy = await (await proposeCopy(fixture.app, source, { wanted, name: `${source.name}-2` })).run(
+    work(),
+  );
+  onTestFinished(() => removeTopology(fixture.monitor, copy.id, work()));
+  expect(said(copy.remarks)).toContain('copied too: notify-keyspace-events, user shop.');
+  expect(said(copy.remarks)).toContain('not copied: maxmemory.');
+  for (const node of fixture.get(copy.id).nodes) {
+    expect(await fixture.run(node, 'CONFIG', 'GET', 'notify-keyspace-events')).toContain('xE');
+    expect(await fixture.run(node, 'ACL', 'USERS')).toContain('shop');
+  }
+});
 
-test(
-  'after a tag has moved, new and restarted nodes keep the version of their peers',
-  async () => {
-    const { docker } = await fixture.engine();
-    const repo = (await fixture.spec('replication', 'redis:7.0', {})).name;
-    const image = `${repo}:floating`;
-    await docker.getImage('redis:7.0').tag({ repo, tag: 'floating' });
-    onTestFinished(async () => void (await docker.getImage(image).remove()));
-    await fixture.begin('replication', image, { replicas: 0 });
-    await docker.getImage('redis:8.0').tag({ repo, tag: 'floating' });
-    await fixture.apply(only({ replicas: 1 }));
-    await fixture.apply(RESTART);
-    await pollTopology(fixture.monitor, fixture.id);
-    expect(versions(fixture.get(fixture.id))).toEqual(['redis 7']);
-    expect(specToRepeat(fixture.get(fixture.id)).image).toBe(image);
-    expect(said((await fixture.apply(only({ image }))).remarks)).toContain('now refers to a different image');
-  },
-  LONG,
-);
+test('after a tag has moved, new and restarted nodes keep the version of their peers', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  const { docker } = await fixture.engine();
+  const repo = (await fixture.spec('replication', 'redis:7.0', {})).name;
+  const image = `${repo}:floating`;
+  await docker.getImage('redis:7.0').tag({ repo, tag: 'floating' });
+  onTestFinished(async () => void (await docker.getImage(image).remove()));
+  await fixture.begin('replication', image, { replicas: 0 });
+  await docker.getImage('redis:8.0').tag({ repo, tag: 'floating' });
+  await fixture.apply(only({ replicas: 1 }));
+  await fixture.apply(RESTART);
+  await pollTopology(fixture.monitor, fixture.id);
+  expect(versions(fixture.get(fixture.id))).toEqual(['redis 7']);
+  expect(specToRepeat(fixture.get(fixture.id)).image).toBe(image);
+  expect(said((await fixture.apply(only({ image }))).remarks)).toContain('now refers to a different image');
+});
 
 test(
   'without persistence, nodes start empty, unless somebody has saved a snapshot',
@@ -147,40 +145,36 @@ test(
   LONG,
 );
 
-test(
-  'a setting that the servers override and a changed port are reported as not applied',
-  async () => {
-    await fixture.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
-    const overridden = await fixture.apply(RESTART);
-    expect(overridden).toMatchObject({ changed: false, differences: [] });
-    expect(said(overridden.remarks)).toBe(
-      '“databases 20” is not applied: the servers override it, and use 1.',
-    );
-    const { firstPort } = specToRepeat(fixture.get(fixture.id));
-    const moved = file({
-      shape: 'cluster',
-      masters: 1,
-      replicasPerMaster: 0,
-      maxmemoryMb: 50,
-      firstPort: firstPort + 1,
-    });
-    const applied = await (await fixture.propose(moved)).run(work());
-    expect(applied.differences.map(({ field }) => field)).toContain('maxmemoryMb');
-    expect(said(applied.remarks)).toContain(`Set it back to ${firstPort}`);
-    expect(await readDifferences(fixture.app, fixture.get(fixture.id), moved)).toEqual([
-      { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), inPlace: false },
-    ]);
-  },
-  LONG,
-);
+test('a setting that the servers override and a changed port are reported as not applied', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('cluster', 'redis:8.0', { masters: 1, replicasPerMaster: 0 });
+  const overridden = await fixture.apply(RESTART);
+  expect(overridden).toMatchObject({ changed: false, differences: [] });
+  expect(said(overridden.remarks)).toBe('“databases 20” is not applied: the servers override it, and use 1.');
+  const { firstPort } = specToRepeat(fixture.get(fixture.id));
+  const moved = file({
+    shape: 'cluster',
+    masters: 1,
+    replicasPerMaster: 0,
+    maxmemoryMb: 50,
+    firstPort: firstPort + 1,
+  });
+  const applied = await (await fixture.propose(moved)).run(work());
+  expect(applied.differences.map(({ field }) => field)).toContain('maxmemoryMb');
+  expect(said(applied.remarks)).toContain(`Set it back to ${firstPort}`);
+  expect(await readDifferences(fixture.app, fixture.get(fixture.id), moved)).toEqual([
+    { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), inPlace: false },
+  ]);
+});
 
-test(
-  'a misspelled setting is named, also where modules log their banners',
-  async () => {
-    await fixture.begin('replication', process.env.LAB_MODULES_IMAGE ?? 'redis:8.0', { replicas: 0 });
-    await expect(fixture.propose(only({ extraConfig: ['maxmemory-polcy allkeys-lru'] }))).rejects.toThrow(
-      /would not start.*maxmemory-polcy/,
-    );
-  },
-  LONG,
-);
+test('a misspelled setting is named, also where modules log their banners', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', process.env.LAB_MODULES_IMAGE ?? 'redis:8.0', { replicas: 0 });
+  await expect(fixture.propose(only({ extraConfig: ['maxmemory-polcy allkeys-lru'] }))).rejects.toThrow(
+    /would not start.*maxmemory-polcy/,
+  );
+});

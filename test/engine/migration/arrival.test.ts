@@ -81,9 +81,7 @@ testRows<[Server]>([['redis:8.6'], forRelease(['redis:8.0']), forRelease(['valke
   },
 );
 
-test('with min-replicas-to-write, Redis 8.6 moves slots key by key, unless the source cannot', {
-  tags: ['core'],
-}, async () => {
+test('with min-replicas-to-write, Redis 8.6 moves slots key by key, unless the source cannot', async () => {
   const { t, from, slots, move } = await filled('redis:8.6', { extraConfig: ['min-replicas-to-write 1'] });
   const result = await move('atomic', slots.slice(0, 100));
   expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', keysMoved: 100 * KEYS });
@@ -119,7 +117,10 @@ test('keys that an atomic migration has dropped stop the move after one slot', a
   expect(await moved()).toBe(1);
 });
 
-test('a target that begins to reject keys that move one by one loses none, and the move can be finished', async () => {
+test('a target that begins to reject keys that move one by one loses none, and the move can be finished', {
+  tags: ['release'],
+  timeout: 90_000,
+}, async () => {
   const { t, to, move } = await filled('redis:8.0');
   around(/SETSLOT 100 MIGRATING/, async () => void (await needReplicas(to, 1)));
   expect(await move().catch(failureSentence)).toMatch(/NOREPLICAS.*slots are still open/);
@@ -128,11 +129,11 @@ test('a target that begins to reject keys that move one by one loses none, and t
   await needReplicas(to, 0);
   await finish();
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
-}, 90_000);
+});
 
-test.each([
+testRows<[string, RegExp, number]>([
   ['the first batch', /^CLUSTER SETSLOT 0 NODE/, 1],
-  ['an earlier batch', /^CLUSTER SETSLOT 1 IMPORTING/, 2],
+  forRelease(['an earlier batch', /^CLUSTER SETSLOT 1 IMPORTING/, 2]),
 ])('keys of %s that vanish from the target fail the move', async (_, moment, slotsMoved) => {
   const { t, to, move, moved } = await filled('redis:8.0');
   await fixture.run(to, 'SAVE');
@@ -143,7 +144,7 @@ test.each([
 
 testRows<[Server, MoveMethod]>([
   ['redis:8.6', 'atomic'],
-  ['redis:8.6', 'keyByKey'],
+  forRelease(['redis:8.6', 'keyByKey']),
   forRelease(['valkey/valkey:9.1', 'atomic']),
   forRelease(['valkey/valkey:9.1', 'keyByKey']),
 ])('%s: keys that expire or that clients remove during a move (%s) are no failure', async (image, method) => {
@@ -176,7 +177,9 @@ testRows<[Server, MoveMethod]>([
   }
 });
 
-test('an undo returns the keys of a target that has forgotten that it was importing', async () => {
+test('an undo returns the keys of a target that has forgotten that it was importing', {
+  tags: ['release'],
+}, async () => {
   const { t, from, to } = await filled('redis:8.6');
   const key = `{${tags()[0]}}:moved`;
   await plant(fixture, 0, from, to, key, 'v');
@@ -192,7 +195,7 @@ test('an undo returns the keys of a target that has forgotten that it was import
   expect(await fixture.run(from, 'GET', key)).toBe('v');
 });
 
-test('keys with the latest possible expiry arrive', async () => {
+test('keys with the latest possible expiry arrive', { tags: ['release'] }, async () => {
   const { t, from, slots, move } = await filled('redis:8.0');
   const expire =
     "for i = 1, 3 do redis.call('PEXPIREAT', '{' .. KEYS[1] .. '}:' .. i, '9223372036854775807') end";

@@ -12,6 +12,7 @@ import { SteadyClient } from '../../bench/reshard/steady-client';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { fill } from '../../fixtures/slot-data';
 import { ATOMIC, firstSlots, harm, master, moveOf, seen, UNHARMED } from '../../fixtures/slot-moves';
+import { forRelease, type Server, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -19,7 +20,12 @@ afterAll(() => fixture.dispose());
 const KEYS = 10;
 const PASSWORD = 'secret';
 
-test.each(ATOMIC)(
+/** move-slots.test.ts has Valkey move whole slots for every change. */
+const ATOMIC_ROWS = ATOMIC.map((image): [Server] =>
+  image.startsWith('redis') ? [image] : forRelease([image]),
+);
+
+testRows(ATOMIC_ROWS)(
   '%s moves whole slots to two masters by itself, paused, continued and cancelled',
   async (image) => {
     const spec = await fixture.spec('cluster', image, { auth: 'password' });
@@ -86,32 +92,38 @@ test.each(ATOMIC)(
 test.each([
   ['has loaded', '0'],
   ['is loading', '600'],
-])('a master is drained although it %s the data of its target before we ask', async (_, microsPerKey) => {
-  const t = await fixture.create(
-    await fixture.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 0 }),
-  );
-  const [from, to] = [master(t, 0), master(t, 1)];
-  await fill(fixture.monitor, t, 1);
-  await fixture.run(from, 'CONFIG', 'SET', 'key-load-delay', microsPerKey);
-  await fixture.run(from, 'CONFIG', 'SET', 'loading-process-events-interval-bytes', '1024');
-  const { run } = NodeConnection.prototype;
-  const stalling = vi.spyOn(NodeConnection.prototype, 'run').mockImplementation(async function (
-    this: NodeConnection,
-    args,
-    timeoutMs,
-  ) {
-    const reply = await run.call(this, args, timeoutMs);
-    if (args[1] === 'MIGRATESLOTS') await sleep(3000);
-    return reply;
-  });
-  onTestFinished(() => stalling.mockRestore());
-  const moves = [moveOf(from, to, firstSlots(from, 5461))];
-  const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
-  expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 5461, remarks: [] });
-  await removeTopology(fixture.monitor, t.id, work());
-});
+])(
+  'a master is drained although it %s the data of its target before we ask',
+  { tags: ['release'] },
+  async (_, microsPerKey) => {
+    const t = await fixture.create(
+      await fixture.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 0 }),
+    );
+    const [from, to] = [master(t, 0), master(t, 1)];
+    await fill(fixture.monitor, t, 1);
+    await fixture.run(from, 'CONFIG', 'SET', 'key-load-delay', microsPerKey);
+    await fixture.run(from, 'CONFIG', 'SET', 'loading-process-events-interval-bytes', '1024');
+    const { run } = NodeConnection.prototype;
+    const stalling = vi.spyOn(NodeConnection.prototype, 'run').mockImplementation(async function (
+      this: NodeConnection,
+      args,
+      timeoutMs,
+    ) {
+      const reply = await run.call(this, args, timeoutMs);
+      if (args[1] === 'MIGRATESLOTS') await sleep(3000);
+      return reply;
+    });
+    onTestFinished(() => stalling.mockRestore());
+    const moves = [moveOf(from, to, firstSlots(from, 5461))];
+    const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
+    expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 5461, remarks: [] });
+    await removeTopology(fixture.monitor, t.id, work());
+  },
+);
 
-test('an import that has failed is cancelled before its slots move key by key', async () => {
+test('an import that has failed is cancelled before its slots move key by key', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
   await fill(fixture.monitor, t, KEYS);
   const [from, to, third] = [master(t, 0), master(t, 1), master(t, 2)];
@@ -127,7 +139,9 @@ test('an import that has failed is cancelled before its slots move key by key', 
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('slots can be moved key by key after their atomic migration was canceled', async () => {
+test('slots can be moved key by key after their atomic migration was canceled', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
   await fill(fixture.monitor, t, KEYS);
   const [from, to] = [master(t, 0), master(t, 1)];

@@ -15,6 +15,7 @@ import { node, work } from '../../fixtures/fixture';
 import { master, moveOf } from '../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import type { Server } from '../../fixtures/variants';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { around, debug } from './faults';
 
 const { fixture, create } = topologiesPerTest();
@@ -87,7 +88,7 @@ test('Redis: a target that freezes as it takes over loses no write, and is not r
   expect(await fixture.run(replica, 'CONFIG', 'GET', 'cluster-replica-no-failover')).toContain('no');
 }, 90_000);
 
-test.each(['goes on', 'is canceled'])(
+testRows<[string]>([forRelease(['goes on']), forRelease(['is canceled'])])(
   'Valkey: the source accepts no write while its frozen target may still take over, and the move %s',
   async (course) => {
     const cluster = await withOneSlot('valkey/valkey:9.1', { nodeTimeoutMs: 2000 });

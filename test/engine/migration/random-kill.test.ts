@@ -11,9 +11,13 @@ afterAll(() => fixture.dispose());
 
 const KEYS = 20;
 
-testRows<[string, number]>([['redis:7.0', 7], forRelease(['valkey/valkey:9.1', 91])])(
-  '%s: movers killed at random moments lose no key and leave no slot that cannot be closed',
-  async (image, seed) => {
+testRows<[image: string, rounds: number, seed: number, leastHit: number]>([
+  ['redis:7.0', 2, 7, 1],
+  forRelease(['redis:7.0', 10, 7, 4]),
+  forRelease(['valkey/valkey:9.1', 10, 91, 4]),
+])(
+  '%s, %i rounds: movers killed at random moments lose no key and leave no slot that cannot be closed',
+  async (image, rounds, seed, leastHit) => {
     const t = await fixture.create(await fixture.spec('cluster', image));
     await fill(fixture.monitor, t, KEYS);
     const client = new SteadyClient(
@@ -26,13 +30,13 @@ testRows<[string, number]>([['redis:7.0', 7], forRelease(['valkey/valkey:9.1', 9
     const killed = await killMovers(
       fixture.monitor,
       t.id,
-      { rounds: 10, seed, slots: 1500, withinMs: 1500, keysPerSlot: KEYS },
+      { rounds, seed, slots: 1500, withinMs: 1500, keysPerSlot: KEYS },
       say,
     );
     const met = await client.stop();
     expect(killed).toMatchObject({ missing: 0, open: 0 });
     // A mover that is never hit proves nothing.
-    expect(killed.hit).toBeGreaterThan(3);
+    expect(killed.hit).toBeGreaterThanOrEqual(leastHit);
     expect(met.wrong).toEqual([]);
     const after = await fixture.monitor.askAll(t.id);
     expect(after && (await client.lost(fixture.monitor, after))).toBe(0);

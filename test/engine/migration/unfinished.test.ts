@@ -105,7 +105,9 @@ onEveryServer('redis:8.0', (image) => {
     await removeTopology(fixture.monitor, t.id, work());
   });
 
-  test('a target that dies midway is named within seconds, and its slots are finished when its replica has taken over', async () => {
+  test('a target that dies midway is named within seconds, and its slots are finished when its replica has taken over', {
+    tags: ['release'],
+  }, async () => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     await fill(fixture.monitor, t, KEYS);
     const [from, to] = [master(t, 0), master(t, 1)];
@@ -191,7 +193,9 @@ onEveryServer('redis:8.0', (image) => {
   });
 });
 
-test('a replica that misses the closing of a slot is named, and a second attempt closes it there', async () => {
+test('a replica that misses the closing of a slot is named, and a second attempt closes it there', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1'));
   const [from, to] = [master(t, 0), master(t, 1)];
   const source = String(await fixture.run(from, 'CLUSTER', 'MYID'));
@@ -217,7 +221,9 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   await removeTopology(fixture.monitor, id, work());
 });
 
-test('a slot is finished on a target that only starts to respond while the others are being closed', async () => {
+test('a slot is finished on a target that only starts to respond while the others are being closed', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   const [from, to] = [master(t, 0), master(t, 1)];
   const [slot = 0] = firstSlots(from, 1);

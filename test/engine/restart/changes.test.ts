@@ -45,7 +45,7 @@ test('refuses impossible changes without restarting a node', LONG, () =>
   }),
 );
 
-test('refuses an image that rejects a user of only the last node', LONG, () =>
+test('refuses an image that rejects a user of only the last node', { tags: ['release'], ...LONG }, () =>
   withTopology(fixture, 'replication', { image: 'redis:8.0', replicas: 1 }, async (topology) => {
     await fixture.run(
       node(topology, (one) => !isMaster(one)),
@@ -59,27 +59,32 @@ test('refuses an image that rejects a user of only the last node', LONG, () =>
   }),
 );
 
-test('changes startup settings once, keeps those that were set live, and takes them away again', LONG, () =>
-  withTopology(
-    fixture,
-    'replication',
-    { image: 'redis:8.0', replicas: 1, persistence: 'none' },
-    async (topology) => {
-      const restart = async (change: NodeChange): Promise<number> =>
-        (await rollingRestart(fixture.monitor, topology.id, change, work())).restarted.length;
-      const values = (name: string): Promise<string[]> =>
-        Promise.all(topology.nodes.map(async (one) => String(await fixture.run(one, 'CONFIG', 'GET', name))));
-      for (const one of topology.nodes) await fixture.run(one, 'CONFIG', 'SET', 'hz', '11');
-      await keepingData(fixture, topology, async () => {
-        const change = adding('databases 32', 'rename-command LOLWUT ""');
-        expect([await restart(change), await restart(change)]).toEqual([2, 0]);
-        expect(await values('databases')).toEqual(['databases,32', 'databases,32']);
-        expect(await restart({ config: { remove: ['rename-command'], add: [] } })).toBe(2);
-      });
-      for (const one of topology.nodes) expect(await fixture.run(one, 'LOLWUT')).toContain('Redis ver');
-      expect(await values('hz')).toEqual(['hz,11', 'hz,11']);
-    },
-  ),
+test(
+  'changes startup settings once, keeps those that were set live, and takes them away again',
+  { tags: ['release'], ...LONG },
+  () =>
+    withTopology(
+      fixture,
+      'replication',
+      { image: 'redis:8.0', replicas: 1, persistence: 'none' },
+      async (topology) => {
+        const restart = async (change: NodeChange): Promise<number> =>
+          (await rollingRestart(fixture.monitor, topology.id, change, work())).restarted.length;
+        const values = (name: string): Promise<string[]> =>
+          Promise.all(
+            topology.nodes.map(async (one) => String(await fixture.run(one, 'CONFIG', 'GET', name))),
+          );
+        for (const one of topology.nodes) await fixture.run(one, 'CONFIG', 'SET', 'hz', '11');
+        await keepingData(fixture, topology, async () => {
+          const change = adding('databases 32', 'rename-command LOLWUT ""');
+          expect([await restart(change), await restart(change)]).toEqual([2, 0]);
+          expect(await values('databases')).toEqual(['databases,32', 'databases,32']);
+          expect(await restart({ config: { remove: ['rename-command'], add: [] } })).toBe(2);
+        });
+        for (const one of topology.nodes) expect(await fixture.run(one, 'LOLWUT')).toContain('Redis ver');
+        expect(await values('hz')).toEqual(['hz,11', 'hz,11']);
+      },
+    ),
 );
 
 test('restores a node that does not start although the trial passed', { tags: ['core'], ...LONG }, () =>
@@ -93,17 +98,20 @@ test('restores a node that does not start although the trial passed', { tags: ['
   ),
 );
 
-test('loads the modules of the new image, and keeps their data through the next change', LONG, () =>
-  withTopology(fixture, 'replication', { replicas: 0 }, async (topology) => {
-    const master = node(topology, isMaster);
-    await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.0' }, work());
-    await fixture.run(master, 'FT.CREATE', 'index', 'SCHEMA', 'title', 'TEXT');
-    await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.6' }, work());
-    expect(await fixture.run(master, 'FT.INFO', 'index')).toContain('index');
-  }),
+test(
+  'loads the modules of the new image, and keeps their data through the next change',
+  { tags: ['release'], ...LONG },
+  () =>
+    withTopology(fixture, 'replication', { replicas: 0 }, async (topology) => {
+      const master = node(topology, isMaster);
+      await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.0' }, work());
+      await fixture.run(master, 'FT.CREATE', 'index', 'SCHEMA', 'title', 'TEXT');
+      await rollingRestart(fixture.monitor, topology.id, { image: 'redis:8.6' }, work());
+      expect(await fixture.run(master, 'FT.INFO', 'index')).toContain('index');
+    }),
 );
 
-test('a way back that it reports can be taken', LONG, () =>
+test('a way back that it reports can be taken', { tags: ['release'], ...LONG }, () =>
   withTopology(fixture, 'replication', { image: 'valkey/valkey:9.1', replicas: 0 }, (topology) =>
     keepingData(fixture, topology, async () => {
       for (const image of ['valkey/valkey:9', 'valkey/valkey:9.1']) {

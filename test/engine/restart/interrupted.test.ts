@@ -8,6 +8,7 @@ import type { Shape, Spec } from '../../../src/domain/spec';
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
 import { backupsOf, containersOf, keepingData, versions, withTopology } from '../../fixtures/checked-data';
 import { Fixture, work } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
@@ -52,11 +53,17 @@ function finishesAfter(
   });
 }
 
-test.each<[Shape, Partial<Spec>, (keyof typeof POINTS)[]]>([
-  ['replication', { replicas: 0 }, ['trial', 'backup', 'saved', 'stopped', 'configured', 'started']],
-  ['replication', { replicas: 2 }, ['setAside', 'promoted', 'configured']],
-  ['sentinel', { replicas: 1 }, ['demoted', 'promoted', 'started', 'configured']],
-  ['cluster', { persistence: 'aof' }, ['electing', 'configured']],
+testRows<[Shape, Partial<Spec>, (keyof typeof POINTS)[]]>([
+  ['replication', { replicas: 0 }, ['stopped']],
+  ['replication', { replicas: 1 }, ['promoted']],
+  forRelease([
+    'replication',
+    { replicas: 0 },
+    ['trial', 'backup', 'saved', 'stopped', 'configured', 'started'],
+  ]),
+  forRelease(['replication', { replicas: 2 }, ['setAside', 'promoted', 'configured']]),
+  forRelease(['sentinel', { replicas: 1 }, ['demoted', 'promoted', 'started', 'configured']]),
+  forRelease(['cluster', { persistence: 'aof' }, ['electing', 'configured']]),
 ])(
   'finishes %s with %j after being killed at each of %j',
   (shape, changes, points) =>
@@ -74,6 +81,7 @@ test.each<[Shape, Partial<Spec>, (keyof typeof POINTS)[]]>([
 
 test(
   'leaves every node running when it is canceled, and finishes later',
+  { tags: ['release'], timeout: 300_000 },
   () =>
     finishesAfter('replication', { replicas: 1 }, async (id) => {
       const containers = await containersOf(fixture, fixture.get(id));
@@ -92,5 +100,4 @@ test(
         expect(await containersOf(fixture, fixture.get(id))).toEqual(containers);
       }
     }),
-  300_000,
 );

@@ -58,10 +58,10 @@ test(
 );
 
 testRows<Parameters<typeof upgrade>>([
-  ['replication', 'redis 8', { persistence: 'none' }, 1],
+  forRelease(['replication', 'redis 8', { persistence: 'none' }, 1]),
   forRelease(['replication', 'valkey 9', { persistence: 'rdb' }, 1]),
-  ['sentinel', 'valkey 9', SECURED, 1],
+  forRelease(['sentinel', 'valkey 9', SECURED, 1]),
   forRelease(['cluster', 'redis 8', {}, 3]),
   forRelease(['cluster', 'valkey 9', SECURED, 3]),
-  ['cluster', 'valkey 9', { replicasPerMaster: 0, persistence: 'none' }, 0],
+  forRelease(['cluster', 'valkey 9', { replicasPerMaster: 0, persistence: 'none' }, 0]),
 ])('upgrades %s from Redis 7.0 to %s with %j', upgrade, timeout);

@@ -17,7 +17,7 @@ import { work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';
-import { onServers } from '../../fixtures/variants';
+import { forRelease, onServers, testRows } from '../../fixtures/variants';
 import { run } from '../../lab/run';
 
 const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
@@ -39,40 +39,37 @@ function planned(t: TopologySnapshot): NodeSnapshot {
 }
 
 onServers('redis:8.0', (image) => {
-  test.each([
+  testRows<['replication' | 'sentinel', RegExp]>([
     ['replication', / is master$/],
-    ['replication', / has received everything/],
-    ['sentinel', / is master$/],
-  ] as const)(
-    'nothing acknowledged is lost when we stand still in a failover (%s, %s)',
-    async (shape, when) => {
-      const t = await create(shape, image);
-      const old = headOf(t);
-      const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
-      await run('docker', ['exec', '-d', containerOf(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
-      await expect
-        .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
-        .toBeGreaterThan(1000);
-      const stalled = faultAt(when, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500));
-      const result = await runFailover(fixture.monitor, t.id, undefined, stalled).catch(
-        (error: Error) => error,
-      );
-      // It may give up after such a stall, but must not crash.
-      if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
-      const stdout = await run(
-        'docker',
-        ['exec', containerOf(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
-        { timeoutMs: 10_000 },
-      );
-      const now = await fixture.monitor.askAll(t.id);
-      const there = Number(await fixture.run(headOf(now ?? t), 'GET', 'n'));
-      expect(Number(stdout)).toBeGreaterThanOrEqual(1000);
-      // Who reads a counter while it is written sees more, never less.
-      expect(there, String(result)).toBeGreaterThanOrEqual(Number(stdout));
-    },
-  );
+    forRelease(['replication', / has received everything/]),
+    forRelease(['sentinel', / is master$/]),
+  ])('nothing acknowledged is lost when we stand still in a failover (%s, %s)', async (shape, when) => {
+    const t = await create(shape, image);
+    const old = headOf(t);
+    const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
+    await run('docker', ['exec', '-d', containerOf(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
+    await expect
+      .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
+      .toBeGreaterThan(1000);
+    const stalled = faultAt(when, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500));
+    const result = await runFailover(fixture.monitor, t.id, undefined, stalled).catch(
+      (error: Error) => error,
+    );
+    // It may give up after such a stall, but must not crash.
+    if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
+    const stdout = await run(
+      'docker',
+      ['exec', containerOf(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
+      { timeoutMs: 10_000 },
+    );
+    const now = await fixture.monitor.askAll(t.id);
+    const there = Number(await fixture.run(headOf(now ?? t), 'GET', 'n'));
+    expect(Number(stdout)).toBeGreaterThanOrEqual(1000);
+    // Who reads a counter while it is written sees more, never less.
+    expect(there, String(result)).toBeGreaterThanOrEqual(Number(stdout));
+  });
 
-  test.each(['master', 'replica'] as const)(
+  testRows<['master' | 'replica']>([['master'], forRelease(['replica'])])(
     'a failover in which the %s stands still for 15 s loses nothing, and leaves a master',
     async (who) => {
       const t = await create('replication', image, { auth: 'password' });
@@ -91,7 +88,7 @@ onServers('redis:8.0', (image) => {
     120_000,
   );
 
-  test.each(['failover', 'promotion'] as const)(
+  testRows<['failover' | 'promotion']>([['failover'], forRelease(['promotion'])])(
     'new roles are saved even if another replica stands still during the %s',
     async (how) => {
       const t = await create('replication', image);
@@ -319,7 +316,9 @@ onServers('redis:8.0', (image) => {
   }, 120_000);
 });
 
-test('a recreated server that exits is reported at once, in its own words', async () => {
+test('a recreated server that exits is reported at once, in its own words', {
+  tags: ['release'],
+}, async () => {
   const t = await create('replication', 'redis:8.0');
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');

@@ -14,6 +14,7 @@ import { work } from '../../fixtures/fixture';
 import { fill } from '../../fixtures/slot-data';
 import { firstSlots, harm, master, UNHARMED } from '../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { requireContainerAddresses } from '../../lab/container-addresses';
 import { around } from '../migration/faults';
 
@@ -43,12 +44,12 @@ async function migratePartly(from: NodeSnapshot, to: NodeSnapshot, slots: readon
   }
 }
 
-test.each([
-  ['valkey/valkey:8.1', 'accepts', '0'],
-  ['valkey/valkey:8.1', 'rejects', '1'],
-  ['valkey/valkey:9.1', 'accepts', '0'],
+testRows<[string, string, string]>([
+  forRelease(['valkey/valkey:8.1', 'accepts', '0']),
+  forRelease(['valkey/valkey:8.1', 'rejects', '1']),
+  forRelease(['valkey/valkey:9.1', 'accepts', '0']),
   ['valkey/valkey:9.1', 'rejects', '1'],
-] as const)(
+])(
   '%s: undoing many partly migrated slots loses no key when the target %s the other keys',
   async (image, _, maxmemory) => {
     const t = await create('cluster', image);
@@ -98,10 +99,7 @@ async function relayBus(nodes: readonly NodeSnapshot[], to: NodeSnapshot) {
   return { hold: () => links.map((link) => link.pause()), release: () => links.map((link) => link.resume()) };
 }
 
-test.each([
-  ['valkey/valkey:9.1', 'allows'],
-  ['valkey/valkey:8.1', 'forbids'],
-] as const)(
+testRows<[string, string]>([['valkey/valkey:9.1', 'allows'], forRelease(['valkey/valkey:8.1', 'forbids'])])(
   '%s: an undo loses no key when the cluster bus lags by seconds, and the ACL %s Pub/Sub',
   async (image, pubSub) => {
     const t = await create('cluster', image, { replicasPerMaster: 0, nodeTimeoutMs: 30_000 });
@@ -160,7 +158,7 @@ test('an undo that is interrupted while it waits can be finished', async () => {
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
 }, 90_000);
 
-test.each(['from', 'to'] as const)(
+testRows<['from' | 'to']>([['from'], forRelease(['to'])])(
   'an undo loses no key when a master freezes while it waits (%s)',
   async (side) => {
     const cluster = await withSlotToReverse();

@@ -17,7 +17,7 @@ import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf, seen } from '../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
-import { onEveryServer } from '../../fixtures/variants';
+import { forRelease, onEveryServer, testRows } from '../../fixtures/variants';
 import { around } from '../migration/faults';
 
 const { fixture, create } = topologiesPerTest();
@@ -61,8 +61,8 @@ onEveryServer('redis:8.0', (image) => {
     expect(left.filter((_, i) => values[i] !== (i % 2 === 0 ? null : 'changed'))).toEqual([]);
   }, 120_000);
 
-  test.each([
-    ['before it is asked whether it responds', / MIGRATING /, true],
+  testRows<[string, RegExp, boolean]>([
+    forRelease(['before it is asked whether it responds', / MIGRATING /, true]),
     ['just as it is told to take a slot', /SETSLOT.* '?NODE\b/, false],
   ])(
     'a target that stands still %s, until its replica has replaced it, does not take its slots back',
@@ -164,7 +164,6 @@ onEveryServer('redis:8.0', (image) => {
   }, 120_000);
 
   test('a key that the target refuses leaves its slot closed, or where it was when the slot is given back', {
-    tags: ['core'],
     timeout: 120_000,
   }, async () => {
     const t = await create('cluster', image);

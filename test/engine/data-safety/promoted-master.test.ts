@@ -59,14 +59,16 @@ describe('a promoted master whose command still makes it a replica keeps its dat
     await keepsAll();
   });
 
-  test('when it is restarted', async () => {
+  test('when it is restarted', { tags: ['release'] }, async () => {
     await start('a');
     await keepsAll();
     await restartNodes(hand.monitor, ids('b'), work());
     await keepsAll();
   });
 
-  test('when somebody else has started it, and the old master is started here', async () => {
+  test('when somebody else has started it, and the old master is started here', {
+    tags: ['release'],
+  }, async () => {
     await hand.docker('restart', hand.name('b'));
     await hand.until('b responds', async () => (await hand.cli('b', 'ROLE')).startsWith('slave'));
     await hand.discover();
@@ -74,7 +76,9 @@ describe('a promoted master whose command still makes it a replica keeps its dat
     await keepsAll();
   });
 
-  test('when the old master runs first: it is not started, and the advice works', async () => {
+  test('when the old master runs first: it is not started, and the advice works', {
+    tags: ['release'],
+  }, async () => {
     await stop('b');
     await hand.docker('start', hand.name('a'));
     await hand.discover();

@@ -34,9 +34,7 @@ async function emptyMaster(breakLink: readonly string[]) {
 
 const ELSEWHERE = ['REPLICAOF', '127.0.0.1', '1'];
 
-test('a replica is not pointed to a master that has lost all data, and the advice saves it', {
-  tags: ['core'],
-}, async () => {
+test('a replica is not pointed to a master that has lost all data, and the advice saves it', async () => {
   const { t, master, replica } = await emptyMaster(ELSEWHERE);
   const repair: Repair = { kind: 'repoint', replicas: [replica.id], master: master.id };
   await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');

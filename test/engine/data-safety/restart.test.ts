@@ -101,7 +101,10 @@ onServers('redis:8.0', (image) => {
     await keepsAll(t);
   });
 
-  test('nodes that keep nothing on disk can all be restarted', async () => {
+  test('nodes that keep nothing on disk can all be restarted', {
+    tags: ['release'],
+    timeout: 120_000,
+  }, async () => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
     await replicated(t);
@@ -111,7 +114,7 @@ onServers('redis:8.0', (image) => {
       work(),
     );
     await keepsAll(t);
-  }, 120_000);
+  });
 
   test('an old master that nobody told to follow does not come back as a master without data', async () => {
     const t = await create('replication', image, { persistence: 'none' });
@@ -228,7 +231,9 @@ test('a master that dies while other nodes are started does not come back empty 
   await keepsAll(t);
 });
 
-test('a cluster node starts again although it died before it knew the shard id of a new replica', async () => {
+test('a cluster node starts again although it died before it knew the shard id of a new replica', {
+  tags: ['release'],
+}, async () => {
   const t = await create('cluster', 'valkey/valkey:8.1');
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');

@@ -11,12 +11,12 @@ import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { firstSlots, master as nthMaster } from '../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
-import { onServers } from '../../fixtures/variants';
+import { forRelease, onServers, testRows } from '../../fixtures/variants';
 
 const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
 
 onServers('redis:8.0', (image) => {
-  test.each(['rdb', 'none'] as const)(
+  testRows<['rdb' | 'none']>([['rdb'], forRelease(['none'])])(
     'a master (%s) that was killed does not come back with less than its replicas',
     async (persistence) => {
       const t = await create('replication', image, { persistence });
@@ -37,7 +37,11 @@ onServers('redis:8.0', (image) => {
     },
   );
 
-  test.each(['replication', 'sentinel', 'cluster'] as const)(
+  testRows<['replication' | 'sentinel' | 'cluster']>([
+    forRelease(['replication']),
+    ['sentinel'],
+    forRelease(['cluster']),
+  ])(
     'after all nodes were killed at once, the replica with the newest snapshot becomes master (%s)',
     async (shape) => {
       const t = await create(shape, image, { persistence: 'rdb' });
@@ -108,14 +112,17 @@ onServers('redis:8.0', (image) => {
     ]);
   }, 120_000);
 
-  test('a drill leaves the data of a master whose append-only file was turned off with CONFIG SET', async () => {
+  test('a drill leaves the data of a master whose append-only file was turned off with CONFIG SET', {
+    tags: ['release'],
+    timeout: 120_000,
+  }, async () => {
     const t = await create('replication', image);
     await fixture.run(headOf(t), 'CONFIG', 'SET', 'appendonly', 'no');
     await put(headOf(t), 100);
     await replicated(t);
     await drill(fixture.monitor, t.id, headOf(t).id, 'kill', { ...work(), report: () => {} });
     await keepsAll(t);
-  }, 120_000);
+  });
 
   test('who stops the last copy of data that is only in memory is told what is lost', async () => {
     const t = await create('replication', image, { persistence: 'none' });
@@ -137,10 +144,7 @@ onServers('redis:8.0', (image) => {
     expect(await loss(head)).toEqual([]);
   });
 
-  test.each([
-    ['killed', killNodes],
-    ['stopped', stopNodes],
-  ])(
+  testRows<[string, typeof stopNodes]>([['killed', killNodes], forRelease(['stopped', stopNodes])])(
     'a master whose append-only file was turned off with CONFIG SET does not come back with outdated data after it was %s',
     async (_, end) => {
       const t = await create('replication', image);

@@ -26,7 +26,7 @@ import { Repairer } from '../../fixtures/repairer';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { firstSlots, master as nthMaster, plant } from '../../fixtures/slot-moves';
 import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';
-import { onEveryServer, onServers } from '../../fixtures/variants';
+import { forRelease, onEveryServer, onServers, testRows } from '../../fixtures/variants';
 
 const { fixture, create, put, replicated } = topologiesPerTest();
 const { monitor } = fixture;
@@ -121,56 +121,56 @@ onServers('redis:8.0', (image) => {
 });
 
 onEveryServer('redis:8.0', (image) => {
-  test.each([
-    ['stopped and started', 'stop'],
-    ['restarted', 'restart'],
-  ])('clients find all keys of a half moved slot after both its masters were %s', async (_, how) => {
-    const t = await create('cluster', image, { nodeTimeoutMs: 2000 });
-    const [from, to, third] = [nthMaster(t, 0), nthMaster(t, 1), nthMaster(t, 2)];
-    const [slot = 0] = firstSlots(from, 1);
-    const tag = await fillSlot(fixture, from, slot, 200);
-    const idOf = async (one: NodeSnapshot) => String(await fixture.run(one, 'CLUSTER', 'MYID'));
-    await fixture.run(to, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', await idOf(from));
-    await fixture.run(from, 'CLUSTER', 'SETSLOT', `${slot}`, 'MIGRATING', await idOf(to));
-    const half = Array.from({ length: 100 }, (_, i) => `${tag}:${i + 1}`);
-    await fixture.run(
-      from,
-      'MIGRATE',
-      containerOf(to).ip ?? '',
-      `${to.port}`,
-      '',
-      '0',
-      '5000',
-      'KEYS',
-      ...half,
-    );
-    for (const one of [from, to]) {
-      if (how === 'restart') await restartNodes(monitor, [one.id], slowStart(one.name, 5));
-      else {
-        await stopNodes(monitor, [one.id], work());
-        await fixture.see(t.id, 'a failover', 30_000, ({ nodes }) =>
-          nodes.some((n) => n.shard === one.shard && observedRole(n) === 'master'),
-        );
-        await startNodes(monitor, [one.id], work());
-      }
-      await fixture.see(t.id, 'a healthy cluster', 40_000, ({ nodes }) =>
-        nodes.every(
-          ({ answer }) =>
-            answer.kind === 'data' &&
-            answer.cluster?.state === 'ok' &&
-            (answer.replication.role === 'master'
-              ? answer.replication.replicas.length === 1
-              : answer.replication.link === 'up'),
-        ),
+  testRows<[string, string]>([forRelease(['stopped and started', 'stop']), ['restarted', 'restart']])(
+    'clients find all keys of a half moved slot after both its masters were %s',
+    async (_, how) => {
+      const t = await create('cluster', image, { nodeTimeoutMs: 2000 });
+      const [from, to, third] = [nthMaster(t, 0), nthMaster(t, 1), nthMaster(t, 2)];
+      const [slot = 0] = firstSlots(from, 1);
+      const tag = await fillSlot(fixture, from, slot, 200);
+      const idOf = async (one: NodeSnapshot) => String(await fixture.run(one, 'CLUSTER', 'MYID'));
+      await fixture.run(to, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', await idOf(from));
+      await fixture.run(from, 'CLUSTER', 'SETSLOT', `${slot}`, 'MIGRATING', await idOf(to));
+      const half = Array.from({ length: 100 }, (_, i) => `${tag}:${i + 1}`);
+      await fixture.run(
+        from,
+        'MIGRATE',
+        containerOf(to).ip ?? '',
+        `${to.port}`,
+        '',
+        '0',
+        '5000',
+        'KEYS',
+        ...half,
       );
-    }
-    const input = Array.from({ length: 200 }, (_, i) => `GET ${tag}:${i + 1}\n`).join('');
-    const read = ['exec', '-i', containerOf(third).id, 'redis-cli', '-c', '-p', `${third.port}`];
-    expect(String(execFileSync('docker', read, { input })).match(/^\d+$/gm)).toHaveLength(200);
-    expect(await records(t)).toEqual([]);
-  });
+      for (const one of [from, to]) {
+        if (how === 'restart') await restartNodes(monitor, [one.id], slowStart(one.name, 5));
+        else {
+          await stopNodes(monitor, [one.id], work());
+          await fixture.see(t.id, 'a failover', 30_000, ({ nodes }) =>
+            nodes.some((n) => n.shard === one.shard && observedRole(n) === 'master'),
+          );
+          await startNodes(monitor, [one.id], work());
+        }
+        await fixture.see(t.id, 'a healthy cluster', 40_000, ({ nodes }) =>
+          nodes.every(
+            ({ answer }) =>
+              answer.kind === 'data' &&
+              answer.cluster?.state === 'ok' &&
+              (answer.replication.role === 'master'
+                ? answer.replication.replicas.length === 1
+                : answer.replication.link === 'up'),
+          ),
+        );
+      }
+      const input = Array.from({ length: 200 }, (_, i) => `GET ${tag}:${i + 1}\n`).join('');
+      const read = ['exec', '-i', containerOf(third).id, 'redis-cli', '-c', '-p', `${third.port}`];
+      expect(String(execFileSync('docker', read, { input })).match(/^\d+$/gm)).toHaveLength(200);
+      expect(await records(t)).toEqual([]);
+    },
+  );
 
-  test.each(['aof', 'rdb'] as const)(
+  testRows<['aof' | 'rdb']>([['aof'], forRelease(['rdb'])])(
     'a restart confirms the data of a busy cache (%s) without an alarm',
     async (persistence) => {
       const t = await create('replication', image, { persistence, replicas: 1 });
@@ -199,35 +199,34 @@ onEveryServer('redis:8.0', (image) => {
   );
 });
 
-test.each([
+testRows<['aof' | 'rdb', string, string]>([
   ['aof', '/data/appendonlydir', 'appendonly.aof.1.incr.aof'],
-  ['rdb', '/data', 'dump.rdb'],
-] as const)(
-  'a master (%s) that comes back with older files fails the restart',
-  async (persistence, folder, path) => {
-    const t = await create('replication', 'redis:8.0', { persistence, replicas: 1 });
-    const [engine, head] = [await fixture.engine(), headOf(t)];
-    await fixture.run(head, 'SET', 'first', 'v');
-    await fixture.run(head, 'SAVE');
-    const older = await readPlainFile(engine, containerOf(head).id, `${folder}/${path}`);
-    if (!older) throw new Error('no file');
-    await put(head, 100);
-    let isStarting = false;
-    const operation = {
-      ...work((step) => {
-        isStarting = step.startsWith('Restarting');
-      }),
-      async proveLock() {
-        const state = execFileSync('docker', ['inspect', '-f', '{{.State.Status}}', containerOf(head).id]);
-        if (isStarting && String(state).trim() === 'exited')
-          await putFiles(engine, containerOf(head).id, folder, [{ ...older, path }]);
-      },
-    };
-    await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoaded);
-  },
-);
+  forRelease(['rdb', '/data', 'dump.rdb']),
+])('a master (%s) that comes back with older files fails the restart', async (persistence, folder, path) => {
+  const t = await create('replication', 'redis:8.0', { persistence, replicas: 1 });
+  const [engine, head] = [await fixture.engine(), headOf(t)];
+  await fixture.run(head, 'SET', 'first', 'v');
+  await fixture.run(head, 'SAVE');
+  const older = await readPlainFile(engine, containerOf(head).id, `${folder}/${path}`);
+  if (!older) throw new Error('no file');
+  await put(head, 100);
+  let isStarting = false;
+  const operation = {
+    ...work((step) => {
+      isStarting = step.startsWith('Restarting');
+    }),
+    async proveLock() {
+      const state = execFileSync('docker', ['inspect', '-f', '{{.State.Status}}', containerOf(head).id]);
+      if (isStarting && String(state).trim() === 'exited')
+        await putFiles(engine, containerOf(head).id, folder, [{ ...older, path }]);
+    },
+  };
+  await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoaded);
+});
 
-test('a replica that is only behind by pings still replaces a stopped master', async () => {
+test('a replica that is only behind by pings still replaces a stopped master', {
+  tags: ['release'],
+}, async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1, ...quickFailover(2000) });
   await put(headOf(t), 100);
   await replicated(t);
@@ -246,10 +245,10 @@ test('whoever accepts the loss gets the failover to a replica that is behind', a
   await startNodes(monitor, [headOf(t).id], work());
 });
 
-test.each([
+testRows<[string, typeof stopNodes, typeof startNodes]>([
   ['stopped', stopNodes, startNodes],
-  ['paused', pauseNodes, unpauseNodes],
-] as const)(
+  forRelease(['paused', pauseNodes, unpauseNodes]),
+])(
   'a replica that was %s before its master stopped is held back, which status shows and a repair ends',
   async (how, away, back) => {
     const t = await create('sentinel', 'redis:8.0', {
@@ -301,7 +300,7 @@ test('a stopped master that the sentinels have replaced accepts no write when it
 });
 
 test('what a restart holds when its process dies is shown, and set back by the repair', async () => {
-  const t = await create('sentinel', 'redis:8.0', { replicas: 1, ...quickFailover(2000) });
+  const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
   const operation = work();
@@ -351,7 +350,7 @@ test.each([
   for (const one of t.nodes) expect(await fixture.run(one, 'DBSIZE')).toBe(100);
 });
 
-test.each(['redis:8.6', 'valkey/valkey:9.1'])(
+testRows([forRelease(['redis:8.6']), ['valkey/valkey:9.1']])(
   '%s: a master that would delete keys of other masters at its start is not taken down',
   async (image) => {
     const t = await create('cluster', image);
@@ -369,7 +368,9 @@ test.each(['redis:8.6', 'valkey/valkey:9.1'])(
   },
 );
 
-test('a replica with a password that its master does not want is repaired, also in a shared network', async () => {
+test('a replica with a password that its master does not want is repaired, also in a shared network', {
+  tags: ['release'],
+}, async () => {
   const t = await create('sentinel', 'redis:8.0', { replicas: 1, clients: 'host' });
   await cutLink(t, replica(t));
   const repairs = async () =>
@@ -381,10 +382,10 @@ test('a replica with a password that its master does not want is repaired, also 
   await endsWith(t, 100);
 });
 
-test.each([
-  ['as it is created now', 'killed', undefined],
+testRows<[string, string, string | undefined]>([
+  forRelease(['as it is created now', 'killed', undefined]),
   ['as release 1.4.0 created it', 'killed', '-@all'],
-  ['with rights that the user chose', 'restarted', '+get'],
+  forRelease(['with rights that the user chose', 'restarted', '+get']),
 ])('a master whose default user is off %s keeps its transactions when it is %s', async (_, how, rights) => {
   const t = await create('replication', 'redis:8.0', { replicas: 0, auth: 'users' });
   const head = headOf(t);
@@ -404,7 +405,7 @@ test.each([
   await expect.poll(() => fixture.run(head, 'DBSIZE').catch(String)).toBe(2);
 });
 
-test.each(['start', 'repair'])(
+testRows([['start'], forRelease(['repair'])])(
   'a stopped master without persistence that needs a replica for writes returns by %s',
   async (how) => {
     const t = await create('replication', 'redis:8.0', {

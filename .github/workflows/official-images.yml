@@ -23,6 +23,8 @@ jobs:
           - redis:alpine
           - valkey/valkey:9
           - valkey/valkey:9-alpine
+    env:
+      LAB_IMAGE: ${{ matrix.image }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
@@ -31,9 +33,10 @@ jobs:
           cache: npm
       - name: Install the programs that the tests cannot install without root
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends redis-tools python3-redis
-      - run: npm test -- engine --on docker --strict --may-lack "needs root"
-        env:
-          LAB_IMAGE: ${{ matrix.image }}
+      - run: npm test -- engine --on docker --strict
+      - name: Test the modules that the image loads
+        if: startsWith(matrix.image, 'redis:')
+        run: npm run test:merge -- engine engine/modules/ --on docker --strict
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -1,4 +1,4 @@
-# With --strict, a test that did not run is a failure. Each --may-lack names what a job lacks on purpose.
+# With --strict, a test that did not run is a failure. Only tests for another operating system are left out.
 # test-results has the output of each tier, screenshots, and the product's debug logs of failed tests.
 name: Test
 
@@ -35,7 +35,7 @@ jobs:
           cache: npm
       - name: Install the programs that the tests cannot install without root
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends redis-tools python3-redis
-      - run: npm test -- --strict --may-lack "needs root"
+      - run: npm test -- --strict
       - if: always()
         uses: actions/upload-artifact@v4
         with:
@@ -82,6 +82,10 @@ jobs:
           node-version: 24
       # Current Python clients come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
+      - name: Run exported projects with the runner's Compose, since Ubuntu's is version 1
+        run: |
+          plugin=$(docker info --format '{{range .ClientInfo.Plugins}}{{if eq .Name "compose"}}{{.Path}}{{end}}{{end}}')
+          sudo install "$plugin" /usr/local/bin/docker-compose
       # The built-in engine, and the installation of clients, need root.
       - run: sudo env "PATH=$PATH" CI=true npm run test:merge -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
       - if: always()
@@ -108,6 +112,10 @@ jobs:
           node-version: 24
       # Current Python clients, Podman, and Node for Windows come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
+      - name: Run exported projects with the runner's Compose, since Ubuntu's is version 1
+        run: |
+          plugin=$(docker info --format '{{range .ClientInfo.Plugins}}{{if eq .Name "compose"}}{{.Path}}{{end}}{{end}}')
+          sudo install "$plugin" /usr/local/bin/docker-compose
       - run: sudo env "PATH=$PATH" CI=true npm run test:release -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
       - if: always()
         uses: actions/upload-artifact@v4

@@ -182,7 +182,7 @@ test('a lone sentinel monitors the new master', { tags: ['release'] }, async () 
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-describeRows<[Shape]>([forRelease(['replication']), ['sentinel'], forRelease(['cluster'])])(
+describeRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
   '%s: nothing changes and writers go on',
   (shape) => {
     test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {

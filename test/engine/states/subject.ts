@@ -1,7 +1,7 @@
 import { type ChildProcess, execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
 import { dataNodes, observedRole, topologyStructure } from '../../../src/domain/topology';
@@ -94,7 +94,11 @@ export class Subject {
   }
 
   async expectKeys(keys: readonly string[]): Promise<void> {
-    await expect.poll(() => this.readKeys()).toEqual(expect.arrayContaining([...keys]));
+    // `expect.poll` is refused in `afterAll`, which checks the topology that the last cells have shared.
+    await vi.waitFor(
+      async () => expect(await this.readKeys()).toEqual(expect.arrayContaining([...keys])),
+      10_000,
+    );
   }
 
   /** Asks only the nodes that were masters when it was last looked at, which is enough if nothing has changed. */

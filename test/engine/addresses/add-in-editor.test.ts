@@ -1,13 +1,13 @@
 // @module-tag linux
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
-import { silentLog } from '../../../src/domain/log';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { addServers } from '../../../src/ui/commands/addresses';
 import { SavedAddresses } from '../../../src/ui/saved-addresses';
 import { window } from '../../fixtures/offline/fake-vscode';
 import { freePort } from '../../lab/free-port';
 import { PlainServers } from '../../lab/plain-servers';
+import { testLog } from '../../lab/test-log';
 
 // Files share their modules, but not what the editor has shown.
 vi.hoisted(() => vi.resetModules());
@@ -19,7 +19,7 @@ async function add(login: string, earlier: string[] = []) {
   const update = vi.fn();
   const store = vi.fn();
   const storage = { workspaceState: { get: () => ({}), update }, secrets: { store } };
-  const monitor = new SavedAddresses(storage as never, silentLog);
+  const monitor = new SavedAddresses(storage as never, testLog);
   onTestFinished(() => {
     monitor.dispose();
     return servers.stop();
@@ -29,7 +29,7 @@ async function add(login: string, earlier: string[] = []) {
   for (const typed of [...earlier, `redis://${login}@${address}`]) showInputBox.mockResolvedValueOnce(typed);
   // Chooses to log in as another user.
   Object.assign(window, { showInputBox, showQuickPick: async (items: unknown[]) => items[1] });
-  const context = { sessions: { addresses: { monitor } }, log: silentLog, openDashboard() {} };
+  const context = { sessions: { addresses: { monitor } }, log: testLog, openDashboard() {} };
   const error = await Promise.resolve(addServers(context as unknown as CommandContext, [])).catch(
     (thrown: unknown) => thrown,
   );

@@ -1,13 +1,13 @@
 import { type Diagnosis, diagnoseTopology } from '../../../src/app/diagnose';
 import { findByAddress } from '../../../src/app/watch-address';
-import { silentLog } from '../../../src/domain/log';
 import { parseServerUrl } from '../../../src/domain/server-url';
 import { AddressMonitor } from '../../../src/monitor/addresses/address-monitor';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
+import { testLog } from '../../lab/test-log';
 
 /** What `status` finds at an address, but in this process, where a test can answer name lookups. */
 export async function diagnoseAt(address: string, password?: string): Promise<Diagnosis> {
-  const monitor = new AddressMonitor({ log: silentLog });
+  const monitor = new AddressMonitor({ log: testLog });
   const diagnostics = new Diagnostics(monitor);
   const entry = { ...parseServerUrl(address).url, allowed: 'all' as const };
   const operation = { signal: new AbortController().signal, step() {} };

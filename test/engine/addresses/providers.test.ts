@@ -4,11 +4,11 @@ import dns from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { SavedAddresses } from '../../../src/ui/saved-addresses';
 import { freePort } from '../../lab/free-port';
 import { type PlainServer, PlainServers, says } from '../../lab/plain-servers';
+import { testLog } from '../../lab/test-log';
 import { diagnoseAt } from './diagnose-at';
 
 vi.mock('vscode', () => import('../../fixtures/offline/fake-vscode'));
@@ -118,7 +118,7 @@ test('when the named master dies, the advice begins with starting it, and the ne
     workspaceState: { get: (key: string) => state.get(key) ?? {}, update: state.set.bind(state) },
     secrets: { get: secrets.get.bind(secrets), store: secrets.set.bind(secrets) },
   } as never;
-  const [first, next] = [new SavedAddresses(storage, silentLog), new SavedAddresses(storage, silentLog)];
+  const [first, next] = [new SavedAddresses(storage, testLog), new SavedAddresses(storage, testLog)];
   for (const window of [first, next]) onTestFinished(() => window.dispose());
   const entry = { seeds: [{ host: '127.0.0.1', port: master.port }], tls: false, allowed: 'all' as const };
   const survey = await first.survey({ entry, logins: [{ password: 's3cret' }] });

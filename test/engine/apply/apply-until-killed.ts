@@ -4,9 +4,9 @@ import { applicationOn } from '../../../src/app/application';
 import { proposeApply } from '../../../src/app/proposals/apply';
 import { queryTopology } from '../../../src/app/topologies';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import { silentLog } from '../../../src/domain/log';
 import { NEVER } from '../../../src/domain/operation-context';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { testLog } from '../../lab/test-log';
 import { atNewPoint } from './interrupt';
 
 /** A process that applies a request, and is killed at a point that it prints. */
@@ -14,7 +14,7 @@ async function main(): Promise<void> {
   const { id, request, passed, steps } = JSON.parse(process.argv[2] ?? '');
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   const app = applicationOn(monitor, 'a test', '0.0.0');
   await monitor.connect();

@@ -1,17 +1,17 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { listBackups } from '../../../src/docker/volumes';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { testLog } from '../../lab/test-log';
 
 /** A window that crashes: restores a backup into a topology and prints its steps until the test kills it. */
 async function main(): Promise<void> {
   const [, , savedId, topologyId = ''] = process.argv;
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   const { saved: backups } = await listBackups(await monitor.connect());
   const wanted = backups.find(({ id }) => id === savedId);

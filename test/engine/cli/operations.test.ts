@@ -13,7 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'cli-'));
 let shop: TopologySnapshot;
 
 beforeAll(async () => {
-  const spec = await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 2000, replicasPerMaster: 1 });
+  const spec = await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 5000, replicasPerMaster: 1 });
   shop = await fixture.create(spec);
 });
 afterAll(async () => {

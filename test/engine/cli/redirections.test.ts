@@ -1,11 +1,11 @@
 // @module-tag release
 import { afterAll, expect, test } from 'vitest';
 import { CliSession } from '../../../src/app/cli-session';
-import { silentLog } from '../../../src/domain/log';
 import { containerOf } from '../../../src/domain/topology';
 import { startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { describeRows, forRelease } from '../../fixtures/variants';
+import { testLog } from '../../lab/test-log';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -40,7 +40,7 @@ describeRows([forRelease(['redis:8.0', '--auth password']), ['valkey/valkey:9.1'
       let shown = '';
       let exitCode: number | undefined;
       const session = new CliSession({
-        ...{ engine, topology, node, log: silentLog, entrance: undefined },
+        ...{ engine, topology, node, log: testLog, entrance: undefined },
         onData: (data) => {
           shown += data;
           // As a terminal does when redis-cli has started before it knew its width.

@@ -2,7 +2,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { inspectContainer } from '../../../src/docker/containers';
 import { exec } from '../../../src/docker/exec';
-import { silentLog } from '../../../src/domain/log';
 import { topologyHealth } from '../../../src/domain/topology-health';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { removeTopology } from '../../../src/operations/remove-topology';
@@ -10,9 +9,10 @@ import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 import { run, tryRun } from '../../lab/run';
+import { testLog } from '../../lab/test-log';
 
 let settings = { memoryMb: 96, pidsLimit: 50, publishOn: '127.0.0.1' };
-const fixture = new Fixture(silentLog, { containers: () => settings });
+const fixture = new Fixture(testLog, { containers: () => settings });
 afterAll(() => fixture.dispose());
 
 /** What the kernel says of a container's first process. */

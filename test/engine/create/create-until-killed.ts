@@ -1,10 +1,10 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import { silentLog } from '../../../src/domain/log';
 import type { Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { createTopology } from '../../../src/operations/create/create-topology';
+import { testLog } from '../../lab/test-log';
 
 /**
  * A window in a process of its own: creates the topology whose spec is its argument, and prints its steps. Tests kill it
@@ -14,7 +14,7 @@ async function main(): Promise<void> {
   const spec = JSON.parse(process.argv[2] ?? '') as Spec;
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
   await createTopology(monitor, spec, {}, { signal: new AbortController().signal, step });

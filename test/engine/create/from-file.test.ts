@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { TopologyLocks } from '../../../src/app/topology-locks';
 import { Cancelled } from '../../../src/domain/failure';
-import { silentLog } from '../../../src/domain/log';
 import { observedRole } from '../../../src/domain/topology';
 import { topologyFile } from '../../../src/domain/topology-file';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
@@ -15,6 +14,7 @@ import type { CommandContext } from '../../../src/ui/command-context';
 import { performTask } from '../../../src/ui/commands/topology-files';
 import { Fixture, work } from '../../fixtures/fixture';
 import { answers, asked, Uri } from '../../fixtures/offline/fake-vscode';
+import { testLog } from '../../lab/test-log';
 import { createAndDie } from './create-and-die';
 
 // Files share their modules, but not what the editor has shown.
@@ -34,7 +34,7 @@ beforeEach(() => {
 const remembered = new Map<string, unknown>();
 const context: CommandContext = {
   monitor: fixture.monitor,
-  log: silentLog,
+  log: testLog,
   locks: new TopologyLocks(() => 'this test'),
   timeline: new Timelines(fixture.monitor),
   at: () => context,

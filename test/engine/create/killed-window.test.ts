@@ -1,7 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { listTopologyContainers, removeContainer } from '../../../src/docker/containers';
 import { Failure } from '../../../src/domain/failure';
-import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { topologyHealth } from '../../../src/domain/topology-health';
@@ -11,6 +10,7 @@ import { removeTopology } from '../../../src/operations/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
+import { testLog } from '../../lab/test-log';
 import { createAndDie } from './create-and-die';
 
 const fixture = new Fixture();
@@ -21,7 +21,7 @@ async function another(afterMs = 0): Promise<EngineMonitor> {
   const engine = await fixture.engine();
   const monitor = new EngineMonitor({
     endpoint: async () => engine.endpoint,
-    log: silentLog,
+    log: testLog,
     now: () => Date.now() + afterMs,
   });
   await monitor.refresh();

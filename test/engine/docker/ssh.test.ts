@@ -8,13 +8,13 @@ import type { Engine } from '../../../src/docker/engine';
 import { engineTrouble } from '../../../src/docker/engine-errors';
 import { exec, openTunnel } from '../../../src/docker/exec';
 import { putFiles, readFile } from '../../../src/docker/files';
-import { silentLog } from '../../../src/domain/log';
 import { observedRole } from '../../../src/domain/topology';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { Fixture, work } from '../../fixtures/fixture';
 import { SSH_ALIAS, Sshd } from '../../lab/engines/sshd';
 import { Wire } from '../../lab/engines/wire';
+import { testLog } from '../../lab/test-log';
 import { type Lab, openLab } from './lab';
 
 /** On the built-in engine all containers share it, so that no other test may use it. */
@@ -86,7 +86,7 @@ test('a cluster of twelve nodes is created, watched and failed over through one 
   timeout: 120_000,
 }, async () => {
   const before = sshd.logins;
-  const fixture = new Fixture(silentLog, { endpoint: async () => endpointOver(sshd.port) });
+  const fixture = new Fixture(testLog, { endpoint: async () => endpointOver(sshd.port) });
   const { id: cluster, nodes } = await fixture.create(
     await fixture.spec('cluster', 'redis:8.0', { masters: 6 }),
   );
@@ -144,7 +144,7 @@ test('what ssh says is the reason', async () => {
 test('when the connection breaks everything on it ends, and the engine is used again by itself', {
   tags: ['release'],
 }, async () => {
-  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: silentLog });
+  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   const engine = await monitor.connect();
   const told: string[] = [];
   monitor.store.subscribe(() => {
@@ -164,7 +164,7 @@ test('when the connection breaks everything on it ends, and the engine is used a
 });
 
 test('a silent connection is noticed, and another one made', { tags: ['release'] }, async () => {
-  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: silentLog });
+  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   await monitor.connect();
   wire.silence();
   const status = () => monitor.store.engine;

@@ -1,17 +1,17 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import type { Fault } from '../../../src/domain/drill/faults';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { drill } from '../../../src/operations/drill/run-drill';
+import { testLog } from '../../lab/test-log';
 
 /** A window that crashes: starts the drill that its arguments describe and prints its steps until the test kills it. */
 async function main(): Promise<void> {
   const [, , topology = '', node = '', fault = ''] = process.argv;
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   await monitor.refresh();
   const tell = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);

@@ -14,7 +14,6 @@ import { takeLease } from '../../../src/docker/lease';
 import { listLeaseVolumes } from '../../../src/docker/volumes';
 import { longestWait } from '../../../src/domain/drill/drill-result';
 import { shellScript } from '../../../src/domain/export/shell-script';
-import { silentLog } from '../../../src/domain/log';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
@@ -40,6 +39,7 @@ import { testRows } from '../../fixtures/variants';
 import { copyImage } from '../../lab/engines/docker-at';
 import { Swarm } from '../../lab/engines/swarm';
 import { run } from '../../lab/run';
+import { testLog } from '../../lab/test-log';
 import { ACTS } from '../data-safety/acts';
 
 const IMAGE = 'redis:8.0';
@@ -56,7 +56,7 @@ beforeAll(async () => {
   // The other machines get it from this one.
   await copyImage(IMAGE, swarm.manager.host);
   await swarm.addContexts(config);
-  fixture = new Fixture(silentLog, { endpoint });
+  fixture = new Fixture(testLog, { endpoint });
 }, SETUP_MS);
 
 afterAll(async () => {
@@ -113,7 +113,7 @@ test('every machine reports its address and its version of Docker', async () => 
 test('a firewall that blocks the network between machines is named, and nothing is left', async () => {
   const made = await fixture.create(await fixture.spec('replication', IMAGE, { replicas: 1 }));
   // Closing an application disposes of its monitor, which the other tests still need.
-  const app = applicationOn(new Fixture(silentLog, { endpoint }).monitor, 'this test', '1.1.0');
+  const app = applicationOn(new Fixture(testLog, { endpoint }).monitor, 'this test', '1.1.0');
   await app.monitor.refresh();
   const reopen = await swarm.machines[2]?.closePort(4789);
   onTestFinished(() => reopen?.());
@@ -219,7 +219,7 @@ test('a machine that falls silent is one event within seconds; what is removed m
   expect(events()).toEqual(['machine-2 is not responding: 1 replica', 'machine-2 responds again']);
 
   await machine?.unplug();
-  const app = { monitor: fixture.monitor, locks: new TopologyLocks(() => 'this test'), log: silentLog };
+  const app = { monitor: fixture.monitor, locks: new TopologyLocks(() => 'this test'), log: testLog };
   const removal = removeInAnyCase(app as unknown as Application, fixture.get(id), work());
   await expect(removal).rejects.toBeInstanceOf(PartlyRemoved);
   expect(machinesOf(fixture.get(id).nodes)).toEqual(['machine-2']);
@@ -254,7 +254,7 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   };
   expect(await repairer.rules(id)).toContain('machine-away');
   // Who connects now knows from the managers that nodes may be missing.
-  const late = new Fixture(silentLog, { endpoint });
+  const late = new Fixture(testLog, { endpoint });
   await late.engine();
   const isMissing = ({ unseenMachines }: TopologySnapshot) => unseenMachines?.join() === machine.name;
   await late.see(id, `${machine.name} is missing`, 60_000, isMissing);

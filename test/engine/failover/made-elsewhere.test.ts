@@ -1,6 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
 import { nodeRef } from '../../../src/domain/failover/failover-plan';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
@@ -10,6 +9,7 @@ import { startNodes } from '../../../src/operations/lifecycle';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { observed, topology as topologyOf } from '../../fixtures/offline/observed';
+import { testLog } from '../../lab/test-log';
 
 /** Masters that somebody else started, and that nobody but their own configuration can keep from being master again. */
 const hand = new ByHand();
@@ -73,7 +73,7 @@ test('a stopped server is told to follow another in its own configuration file, 
   });
   const master = { id: 'm', name: 'm', ip: '127.0.0.1', port: 1 };
   await hand.monitor.connect();
-  const steps = new StepLog(work(), silentLog);
+  const steps = new StepLog(work(), testLog);
   const topology = { ...topologyOf('replication', nodes), origin: 'discovered' as const };
   const { untold } = await rejoinAsReplicas(hand.monitor, topology, nodes.map(nodeRef), master, steps);
   expect(untold.map((ref) => ref.name)).toEqual([nodes[1]?.name]);

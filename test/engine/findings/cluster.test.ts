@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { silentLog } from '../../../src/domain/log';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole, selfPeer } from '../../../src/domain/topology';
@@ -8,6 +7,7 @@ import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture, work } from '../../fixtures/fixture';
+import { testLog } from '../../lab/test-log';
 
 const fixture = new Fixture();
 const watch = new Watch(fixture);
@@ -84,7 +84,7 @@ test('clients need not reach the container’s address if redirections name anot
   const { monitor } = fixture;
   const round = {
     engine: await fixture.engine(),
-    log: silentLog,
+    log: testLog,
     now: () => monitor.now(),
     connectionTo: (nodeId: string) => monitor.connectionTo(nodeId),
     targetTo: () => undefined,

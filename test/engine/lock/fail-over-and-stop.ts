@@ -3,14 +3,14 @@ import { applicationOn } from '../../../src/app/application';
 import { failOver } from '../../../src/app/failover';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
 import { errorMessage } from '../../../src/domain/failure';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { testLog } from '../../lab/test-log';
 
 /** A window that fails over a topology and stops at a given step until the test lets it continue. */
 async function main([id = '', replica = '', atStep = '']: readonly string[]): Promise<void> {
   const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
-  const monitor = new EngineMonitor({ endpoint, log: silentLog });
+  const monitor = new EngineMonitor({ endpoint, log: testLog });
   await monitor.refresh();
   const topology = await monitor.askAll(id);
   if (!topology) throw new Error('no such topology');

@@ -27,7 +27,7 @@ const image = /^redis(:(?![67]\b)|$)/.test(chosen) ? chosen : 'redis:8.0';
 let cluster = '';
 
 beforeAll(async () => {
-  cluster = (await fixture.create(await fixture.spec('cluster', image, { image, nodeTimeoutMs: 2000 }))).id;
+  cluster = (await fixture.create(await fixture.spec('cluster', image, { image }))).id;
 }, 90_000);
 
 afterAll(async () => {

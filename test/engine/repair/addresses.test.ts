@@ -4,11 +4,11 @@ import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import { silentLog } from '../../../src/domain/log';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { Watch } from '../../fixtures/findings-watch';
 import { Repairer } from '../../fixtures/repairer';
+import { testLog } from '../../lab/test-log';
 
 /** A cluster that somebody made by hand, whose addresses the engine chose. */
 const hand = new ByHand();
@@ -132,7 +132,7 @@ test('from another machine they are not reached, and only the user can do someth
   const away = await awayEngine();
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: { DOCKER_HOST: away.url }, home: homedir() }),
-    log: silentLog,
+    log: testLog,
     discovery: () => ({ enabled: true, ignore: [] }),
   });
   const there = new Watch({ monitor });

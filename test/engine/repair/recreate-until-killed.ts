@@ -1,8 +1,8 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import { silentLog } from '../../../src/domain/log';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { Repairer } from '../../fixtures/repairer';
+import { testLog } from '../../lab/test-log';
 
 /**
  * A window that crashes: recreates the container of a node until the test kills it. Arguments: topology id and node id.
@@ -11,7 +11,7 @@ async function main(): Promise<void> {
   const [, , id = '', node = ''] = process.argv;
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   await monitor.refresh();
   await new Repairer(monitor).repair(id, { kind: 'recreateWithVolume', nodes: [node] });

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/endpoint';
-import { silentLog } from '../../../src/domain/log';
 import { render } from '../../../src/domain/text';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
+import { testLog } from '../../lab/test-log';
 
 /**
  * A window that crashes: adds a shard to the topology whose id is its argument and prints its steps until the test
@@ -13,7 +13,7 @@ async function main(): Promise<void> {
   const id = process.argv[2] ?? '';
   const monitor = new EngineMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
-    log: silentLog,
+    log: testLog,
   });
   await monitor.refresh();
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { listTopologyContainers, removeContainer, startContainer } from '../../../src/docker/containers';
 import { Cancelled, Failure } from '../../../src/domain/failure';
-import { silentLog } from '../../../src/domain/log';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
@@ -20,6 +19,7 @@ import {
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
+import { testLog } from '../../lab/test-log';
 import { addAndDie } from './add-and-die';
 
 const fixture = new Fixture();
@@ -29,7 +29,7 @@ afterAll(() => fixture.dispose());
 async function later(): Promise<EngineMonitor> {
   const { endpoint } = await fixture.engine();
   const now = () => Date.now() + 600_000;
-  const monitor = new EngineMonitor({ endpoint: async () => endpoint, log: silentLog, now });
+  const monitor = new EngineMonitor({ endpoint: async () => endpoint, log: testLog, now });
   await monitor.refresh();
   return monitor;
 }

@@ -46,12 +46,33 @@ const isPlainWord = (word: string): boolean => /^[\w.][\w./-]*$/.test(word);
 /** Whether the name of an npm script, such as `start:dev`, needs no quotes in any shell. */
 export const isScriptName = (word: string): boolean => /^\w[\w.:-]*$/.test(word);
 
-/** What to call a program: its name and up to two plain words, such as `npm run start`. Options may hold secrets. */
-export function commandLabel([program = '', ...args]: readonly string[]): string {
-  const end = args.findIndex(
-    (word, i) => !isPlainWord(word) && !(args[i - 1] === 'run' && isScriptName(word)),
-  );
-  return [basename(program), ...args.slice(0, end < 0 ? 2 : Math.min(end, 2))].join(' ');
+/** Programs whose first argument is the script, task or subcommand that they run. */
+const RUNNER =
+  /^(?:node|tsx|ts-node|nodemon|deno|bun|bunx|npm|npx|pnpm|yarn|python[\d.]*|py|uv|poetry|pipenv|ruby|bundle|rake|php|composer|perl|java|mvnw?|gradlew?|go|cargo|dotnet|make|(?:ba|da|z)?sh|pwsh|powershell)$/i;
+
+/** Subcommands that the script follows. After `cargo run` or `dotnet run`, the program's own arguments do. */
+const BEFORE_SCRIPT =
+  /^(?:(?:npm|pnpm|yarn|bun|deno|uv|poetry|pipenv|composer|go) run|deno task|(?:npm|pnpm|bundle) exec)$/i;
+
+const SCRIPT_FILE = /\.(?:[cm]?[jt]s|py|rb|php|pl|sh|ps1)$/;
+
+/**
+ * The first words of a command that name its program: the executable and its script, such as `npm run start`. Any other
+ * argument may be a secret, and nothing about a word shows that it is not.
+ */
+export function namingWords([program = '', ...args]: readonly string[]): string[] {
+  const [first = '', second = ''] = args;
+  const name = basename(program).replace(/\.(?:exe|cmd|bat)$/i, '');
+  const isPath = (word: string): boolean => /^(?:[a-z]:)?[\w./\\][\w./\\-]*$/i.test(word);
+  if (!isPath(first) || !(RUNNER.test(name) || SCRIPT_FILE.test(first))) return [program];
+  const hasScript = BEFORE_SCRIPT.test(`${name} ${first}`) && (isPath(second) || isScriptName(second));
+  return hasScript ? [program, first, second] : [program, first];
+}
+
+/** What to call a program. Absolute paths are left out, because CI systems follow a test by its name. */
+export function commandLabel(words: readonly string[]): string {
+  const [program = '', ...script] = namingWords(words);
+  return [basename(program), ...script.filter((word) => isPlainWord(word) || isScriptName(word))].join(' ');
 }
 
 /** The same for a line of a shell, without the variables that it sets first: they may hold secrets too. */

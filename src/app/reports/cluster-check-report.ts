@@ -9,9 +9,9 @@ import {
 } from '../../domain/cluster-check/finding';
 import { existing } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
-import { maskSecrets } from '../../domain/mask';
 import { powerShellString, shellWord } from '../../domain/quoting';
 import { joinTexts, type Text, text } from '../../domain/text';
+import { namingWords } from '../child-program';
 import { type Document, note, type Section, type SectionPart } from './document';
 
 const TITLES: Readonly<Record<Outcome, Text>> = {
@@ -91,7 +91,10 @@ function findingsSummary(check: ClusterCheck): Text[] {
   ];
 }
 
-/** The command that runs a program on a real cluster. @param options of `run` */
+/**
+ * The command that runs a program on a real cluster, with `…` in place of the program's arguments.
+ * @param options of `run`
+ */
 export function clusterCommand(
   options: readonly string[],
   program: readonly string[] = ['npm', 'test'],
@@ -100,11 +103,13 @@ export function clusterCommand(
     if (process.platform !== 'win32') return shellWord(word);
     return /^[\w.:/\\=-]+$/.test(word) ? word : powerShellString(word);
   };
+  const named = namingWords(program);
   return [
     'redis-topology-lab run --shape cluster',
     ...options.map(quoted),
     '--',
-    maskSecrets(program.map(quoted).join(' ')),
+    ...named.map(quoted),
+    ...(named.length < program.length ? ['…'] : []),
   ].join(' ');
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { commandLabel, shellCommandLabel } from '../../../src/app/child-program';
+import { clusterCommand } from '../../../src/app/reports/cluster-check-report';
 import { RequestLoad, summarizeRequests } from '../../../src/app/request-load';
 import { runExpectations } from '../../../src/cli/drill-expectations';
 import { requestUrl } from '../../../src/cli/run-drill';
@@ -49,9 +50,23 @@ test.each(['localhost:3000', 'http://me:secret@localhost/', '/cart'])('%s is ref
   expect(() => requestUrl(url)).toThrow('Use an http or https URL');
 });
 
-test('a program is called by its command, without options', () => {
-  expect(commandLabel(['/usr/bin/node', 'server.js', '--token', 'secret'])).toBe('node server.js');
-  expect(commandLabel(['node', '-e', 'code'])).toBe('node');
+test.each([
+  ['/usr/bin/node server.js --token secret', 'node server.js', '/usr/bin/node server.js …'],
+  ['node -e code', 'node', 'node …'],
+  ['sh worker.sh tok_4f9a', 'sh worker.sh', 'sh worker.sh …'],
+  ['python3.12 /srv/worker.py secret', 'python3.12', 'python3.12 /srv/worker.py …'],
+  ['./worker secret', 'worker', './worker …'],
+  ['./worker run secret', 'worker', './worker …'],
+  ['./worker eyJh.eyJz.SflK', 'worker', './worker …'],
+  ['pytest test_cart.py secret', 'pytest test_cart.py', 'pytest test_cart.py …'],
+  ['env TOKEN=secret node app.js', 'env', 'env …'],
+  ['cargo run secret', 'cargo run', 'cargo run …'],
+  ['npm start secret', 'npm start', 'npm start …'],
+  ['npm.cmd run start:dev secret', 'npm.cmd run start:dev', 'npm.cmd run start:dev …'],
+  ['npm test', 'npm test', 'npm test'],
+])('reports name %s by its executable and script', (line, label, repeated) => {
+  expect([commandLabel(line.split(' ')), shellCommandLabel(line)]).toEqual([label, label]);
+  expect(clusterCommand([], line.split(' '))).toBe(`redis-topology-lab run --shape cluster -- ${repeated}`);
 });
 
 test.each([

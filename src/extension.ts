@@ -19,7 +19,7 @@ import type { CommandId } from './ui/commands/command-ids';
 import { runCommand } from './ui/commands/run-command';
 import { keepContextKeys } from './ui/context-keys';
 import { endpointToConnect, followDockerContext } from './ui/docker-contexts';
-import { t } from './ui/localize';
+import { localize, t } from './ui/localize';
 import { NodeLogs } from './ui/node-logs';
 import { homesOn, Panels } from './ui/panel/panels';
 import { TimelineStorage } from './ui/panel/timeline-storage';
@@ -90,6 +90,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     migrations,
     locks,
     blockBudgetMs: settings.blockBudgetMs,
+    notify: (what) => void window.showInformationMessage(localize(what)),
     version: String(context.extension.packageJSON.version),
     openDashboard: (topologyId, wanted) => panels.open(topologyId, wanted),
     inspect: (nodeId) => documents.show(nodeId),

@@ -1,4 +1,5 @@
 import type { Log } from '../domain/log';
+import type { Text } from '../domain/text';
 import type { Diagnostics } from '../monitor/diagnostics';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { EngineSession, EngineSessions } from '../monitor/engine-sessions';
@@ -27,6 +28,8 @@ export interface Application {
   readonly version: string;
   /** The longest that a single call that moves keys may block a server, ms. */
   blockBudgetMs(): number;
+  /** Tells the user of a side effect that no result mentions. */
+  notify(what: Text): void;
 }
 
 /** An application that must be closed, or the process would not exit. */
@@ -38,7 +41,12 @@ export interface ClosableApplication extends Application {
  * An application without an editor, on a single engine.
  * @param place how other windows and processes refer to this one
  */
-export function applicationOn(monitor: EngineMonitor, place: string, version: string): ClosableApplication {
+export function applicationOn(
+  monitor: EngineMonitor,
+  place: string,
+  version: string,
+  notify: Application['notify'] = () => {},
+): ClosableApplication {
   const migrations = new Migrations();
   const locks = new TopologyLocks(() => place);
   const isMoving = (id: string) => migrations.of(id) !== undefined;
@@ -48,6 +56,7 @@ export function applicationOn(monitor: EngineMonitor, place: string, version: st
   const app: ClosableApplication = {
     ...{ monitor, sessions, log: monitor.log, timeline, migrations, diagnostics, locks, version },
     at: () => app,
+    notify,
     blockBudgetMs: () => 20,
     async close() {
       await Promise.all([locks.release(), session.flush()]);

@@ -57,7 +57,7 @@ export async function planChange(
   const checked = await runOperation(
     app,
     topology,
-    { doing: text('Checking {0}', topology.name) },
+    { doing: text('Checking {0}', topology.name), leavesNothing: true },
     operation,
     (own) => checkRestart(app.monitor, topology.id, restart.change, own),
   );

@@ -32,7 +32,7 @@ export async function createBackup(
 ): Promise<Text> {
   assertPossible(await queryTopology(app, topology.id), 'backUp');
   const doing = text('Backing up the data of {0}', topology.name);
-  const made = await runOperation(app, topology, { doing }, operation, async (own) =>
+  const made = await runOperation(app, topology, { doing, leavesNothing: true }, operation, async (own) =>
     create(app.monitor, topology.id, name, own, await keyHolders(app.monitor, topology.id)),
   );
   const [keys, bytes] = [formatCount(totalKeys(made)), formatBytes(totalBytes(made))];

@@ -3,6 +3,8 @@ import { type HelperContainer, holdContainer } from '../docker/helper-container'
 import { startRelay } from '../docker/loopback-relay';
 import { isLoopback } from '../domain/addresses';
 import { HOST_NAME } from '../domain/connection-code/connection-info';
+import type { ListedCommand } from '../domain/console/command-list';
+import { mayWrite } from '../domain/console/precautions';
 import { DATA_DIR } from '../domain/create/plan-topology';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { containerOf, selfPeer } from '../domain/topology';
@@ -25,6 +27,19 @@ const withoutValueOptions = (args: readonly string[]): string[] =>
 /** Whether redis-cli takes its commands from its input with these arguments. */
 export const readsCommands = (args: readonly string[]): boolean =>
   withoutValueOptions(args).every((word) => SESSION_OPTION.test(word));
+
+/** Modes in which redis-cli sends commands of its own that only read. */
+const READING_MODE =
+  /^--(scan|stat|(big|mem|hot)keys|keystats|latency(-history|-dist)?|(functions-)?rdb|help|version)$/;
+
+/** Whether redis-cli may change anything because of these arguments. What it reads from its input is another matter. */
+export function argumentsMayWrite(args: readonly string[], list: readonly ListedCommand[]): boolean {
+  const words = withoutValueOptions(args).filter((word) => !SESSION_OPTION.test(word));
+  const [first] = words;
+  if (first === undefined) return false;
+  if (!first.startsWith('-')) return mayWrite(words, list);
+  return !words.every((word) => READING_MODE.test(word) || !word.startsWith('-'));
+}
 
 /**
  * Whether redis-cli may be redirected to 127.0.0.1 and find nothing there. Starts the relay if the image can run it.

@@ -16,7 +16,7 @@ interface PlacedLine {
 }
 
 /** The complete lines that have arrived, in Latin-1, which keeps every byte. */
-async function* batchesOf(input: Readable): AsyncGenerator<string[]> {
+export async function* batchesOf(input: Readable): AsyncGenerator<string[]> {
   let rest = '';
   for await (const chunk of input) {
     const lines = Buffer.from(chunk).toString('latin1').split('\n');

@@ -1,11 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { whoHolds } from '../docker/port-holders';
 import { assertOnlyListener } from '../docker/ports';
+import { isLoopback } from '../domain/addresses';
 import type { ForwardedTraffic } from '../domain/cluster-check/forwarded-traffic';
 import { environmentOf } from '../domain/connection-code/connection-info';
 import { errorMessage, existing, Failure } from '../domain/failure';
-import { dataNodeCount, type Spec } from '../domain/spec';
+import type { NodeSnapshot } from '../domain/snapshot';
+import type { Spec } from '../domain/spec';
 import { text } from '../domain/text';
-import { dataNodes } from '../domain/topology';
+import { containerOf, dataNodes } from '../domain/topology';
 import { publishesOnLoopback } from '../monitor/reachability';
 import { issuerOf } from '../operations/tls/topology-certificates';
 import { dialTcp } from '../redis/dial';
@@ -13,7 +16,6 @@ import { Forwarder } from '../redis/forwarder/forwarder';
 import { secure } from '../redis/tls';
 import type { ProgramAccess } from './access';
 import type { Application } from './application';
-import { withFreePorts } from './create';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -25,8 +27,8 @@ const DRAIN_MS = 2000;
 
 export interface ForwardRequest {
   readonly access: ProgramAccess;
-  /** Any free one if omitted. */
-  readonly port?: number | undefined;
+  /** Whether the program may have the server's port built in, so that no other will do. */
+  readonly needsPort?: boolean | undefined;
 }
 
 /** Stands between a program and the server that it would have used. */
@@ -47,19 +49,27 @@ async function isLocalOnly({ monitor }: Application): Promise<boolean> {
 }
 
 /**
- * Whether the forwarder can listen on the port that was asked for, in place of the server. With several servers, a
- * program may have all their ports built in. If the port is taken, creating the topology frees it or says so.
+ * Whether the forwarder can take the master's port on this machine. Sentinels would go on announcing that port for the
+ * master itself.
  */
-export async function canForwardPort(app: Application, spec: Spec): Promise<boolean> {
-  if (spec.shape !== 'replication' || dataNodeCount(spec) > 1 || !(await isLocalOnly(app))) return false;
-  return (await withFreePorts(app, spec)).firstPort === spec.firstPort;
+export const canForwardPort = async (app: Application, { shape }: Spec): Promise<boolean> =>
+  shape === 'replication' && (await isLocalOnly(app));
+
+/** Whether a node's own port was left free on this machine. */
+async function leavesItsPort({ monitor }: Application, node: NodeSnapshot): Promise<boolean> {
+  const { publishedPort, ip = '' } = containerOf(node);
+  if (publishedPort === node.port) return false;
+  if (!isLoopback(ip)) return true;
+  // A built-in engine that release 1.4 or an earlier one has started puts every server on 127.0.0.1 too.
+  const bind = await (await monitor.connectionTo(node.id)).run(['CONFIG', 'GET', 'bind']);
+  return !String(bind).split(/[ ,]/).includes(LOOPBACK);
 }
 
 /** @returns undefined if programs must be given the server's own address @throws Failure, Cancelled */
 export async function openCheckForwarder(
   app: Application,
   id: string,
-  { access: { info, password, variables }, port = 0 }: ForwardRequest,
+  { access: { info, password, variables }, needsPort }: ForwardRequest,
   traffic: ForwardedTraffic,
   signal: AbortSignal,
 ): Promise<CheckForwarder | undefined> {
@@ -93,10 +103,16 @@ export async function openCheckForwarder(
     },
     onError: (error) => log.warn(`forwarding to ${node.name}: ${errorMessage(error)}`),
   });
-  const listening = assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
-  const own = await listening.catch((error: unknown) => {
+  const listen = (port: number): Promise<number> =>
+    assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
+  // On the node's own port, REDIS_PORT is also right for a program in the topology's network.
+  const port = (await leavesItsPort(app, node)) ? node.port : 0;
+  const own = await listen(port).catch(async (error: unknown) => {
+    // Another run may have chosen the same port, because it looked free.
+    if (port !== 0 && !needsPort) return listen(0);
     throw new Failure(text('The required ports, starting at port {0}, are not all free', String(port)), {
       why: errorMessage(error),
+      next: await whoHolds(await monitor.connect(), [port]),
     });
   });
   return {

@@ -1,9 +1,10 @@
+import { whoHolds } from '../docker/port-holders';
 import { startableNodes } from '../domain/capabilities';
 import { errorMessage, Failure } from '../domain/failure';
 import { formatDuration } from '../domain/format';
 import { NEVER, type OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
-import { containerCount, type Spec, sharesNetwork } from '../domain/spec';
+import { containerCount, dataNodeCount, type Spec, sharesNetwork } from '../domain/spec';
 import { describeSize, sizeOf, specWarnings, summaryParts } from '../domain/spec-summary';
 import { type Text, text } from '../domain/text';
 import { ofName } from '../monitor/known-topologies';
@@ -26,6 +27,17 @@ export { generatePassword, secretsFor };
 export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Spec> =>
   choosePorts(await monitor.connect(), spec);
 
+/** Names the topology or container that has one of some consecutive ports; undefined if none has. @throws Failure */
+export const holderOfPorts = async (
+  { monitor }: Pick<Application, 'monitor'>,
+  first: number,
+  count: number,
+): Promise<Text | undefined> =>
+  whoHolds(
+    await monitor.connect(),
+    Array.from({ length: count }, (_, i) => first + i),
+  );
+
 /**
  * For a first port that the user asked for. Their program may have it built in, and would talk to whatever has taken it.
  * @throws Failure if one of the data nodes' ports is in use
@@ -33,10 +45,12 @@ export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, s
 export async function assertFreePorts(app: Pick<Application, 'monitor'>, spec: Spec): Promise<void> {
   const { firstPort } = await withFreePorts(app, spec);
   if (firstPort === spec.firstPort) return;
+  const free = text('The next free port range begins at {0}.', String(firstPort));
+  const holder = await holderOfPorts(app, spec.firstPort, dataNodeCount(spec));
   throw new Failure(
     text('The required ports, starting at port {0}, are not all free', String(spec.firstPort)),
     {
-      next: text('The next free port range begins at {0}.', String(firstPort)),
+      next: holder ? text('{0} {1}', holder, free) : free,
       remedies: ['choosePorts'],
     },
   );
@@ -214,11 +228,16 @@ export async function removeTopology(
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
+  // That it was first taken away from the runs matters only if it stays.
+  const kept: Text[] = [];
   try {
-    await runOperation(app, topology, { doing: text('Removing {0}', topology.name) }, operation, (own) =>
+    const shown = { doing: text('Removing {0}', topology.name) };
+    const onKept = (what: Text): void => void kept.push(what);
+    await runOperation(app, topology, shown, { ...operation, onKept }, (own) =>
       remove(app.monitor, topology.id, own),
     );
   } catch (error) {
+    for (const what of kept) (operation.onKept ?? app.notify)(what);
     if (error instanceof PartlyRemoved) removeRestLater(app, topology);
     throw error;
   }

@@ -56,7 +56,7 @@ export async function undoInterruptedDrill(
   // Loaded on demand: every command looks for interrupted drills, and hardly any finds one.
   const { undoInterruptedDrill: undo } = await import('../operations/drill/undo-interrupted-drill');
   const doing = text('Restoring {0} after an interrupted failure drill', node.name);
-  const undone = await runOperation(app, topology, { doing }, operation, (own) =>
+  const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
     undo(app.monitor, drill, own),
   );
   if (!undone) return undefined;

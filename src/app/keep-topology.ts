@@ -14,12 +14,13 @@ import type { Application } from './application';
 const MAX_WAIT_MS = 60_000;
 
 /**
- * Makes a topology that a run has left behind an ordinary one, which no run empties or removes. Call it before anything
- * that may put the user's data there. One that a run is using stays that run's, since its program may be the caller.
+ * Makes a topology that a run has left behind an ordinary one, which no run empties or removes, and says so. Call it
+ * before anything that may put the user's data there. One that a run is using stays that run's, since its program may be
+ * the caller.
  * @throws Failure, also if a run has just removed it; Cancelled
  */
 export async function keepTopology(
-  { monitor, timeline }: Pick<Application, 'monitor' | 'timeline'>,
+  { monitor, timeline, notify }: Pick<Application, 'monitor' | 'timeline' | 'notify'>,
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
@@ -37,7 +38,7 @@ export async function keepTopology(
       await removeMarks(engine, id);
       await removePin(engine, id);
       await lease.prove();
-      operation.step(what);
+      (operation.onKept ?? notify)(what);
       timeline.note(id, { severity: 'info', what, nodes: [] });
     }
   } finally {

@@ -1,4 +1,5 @@
 import { isIPv4 } from 'node:net';
+import { whoHolds } from '../docker/port-holders';
 import { isLoopback } from '../domain/addresses';
 import { type Address, environmentOf } from '../domain/connection-code/connection-info';
 import { Failure } from '../domain/failure';
@@ -70,7 +71,19 @@ export async function openEndpoint(
   const names = [CONTAINER_HOST, ...reachedAt({ local: true, portHosts: [] }, { publishOn: host })];
   const issuer = info.tls ? await issuerOf(monitor, await monitor.query(id), signal, names) : undefined;
   const tls = issuer?.issue({ container: 'endpoint', name: 'endpoint', address: LOOPBACK, index: -1 });
-  const endpoint = await MasterEndpoint.open(monitor, id, { host, port, tls, program });
+  const endpoint = await MasterEndpoint.open(monitor, id, { host, port, tls, program }).catch(
+    async (error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      const engine = await monitor.connect();
+      const holder = engine.local ? await whoHolds(engine, [port]) : undefined;
+      if (!holder) throw error;
+      throw new Failure(error.what, {
+        why: error.why,
+        next: text('{0} {1}', holder, error.next ?? ''),
+        cause: error,
+      });
+    },
+  );
   const variablesAt = (at: string): Record<string, string> =>
     environmentOf({ ...info, nodes: [{ host: at, port: endpoint.port }] }, password);
   const address = { host: host === EVERY_ADDRESS ? LOOPBACK : host, port: endpoint.port };

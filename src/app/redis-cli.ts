@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { type ExecStreams, execWithStreams } from '../docker/exec-streams';
+import { isLoopback } from '../domain/addresses';
 import { USERS_FILE } from '../domain/create/acl';
 import { DATA_DIR } from '../domain/create/plan-topology';
 import { CA_CERTIFICATE } from '../domain/create/tls';
@@ -91,9 +92,21 @@ export function foundCliCommand(
 /**
  * The command that opens redis-cli in a node's container, connected to the node; in a cluster it follows redirections.
  */
-export function cliCommand({ port, intended }: NodeSnapshot, cluster: boolean): string[] {
+export function cliCommand({ port, intended, container }: NodeSnapshot, cluster: boolean): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
-  return ['sh', '-c', SCRIPT, 'redis-cli', String(port), `${DATA_DIR}/${file}`, ...(cluster ? ['-c'] : [])];
+  const { ip, publishedPort = port } = container ?? {};
+  // On the built-in engine, a server that leaves its port to a forwarder listens only on its own address.
+  const host = ip !== undefined && isLoopback(ip) && publishedPort !== port ? ['-h', ip] : [];
+  return [
+    'sh',
+    '-c',
+    SCRIPT,
+    'redis-cli',
+    String(port),
+    `${DATA_DIR}/${file}`,
+    ...host,
+    ...(cluster ? ['-c'] : []),
+  ];
 }
 
 /** How redis-cli connects to a node; undefined if the node's own files say it all. */

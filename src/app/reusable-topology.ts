@@ -28,6 +28,7 @@ import {
   adoptTemporary,
   createTemporary,
   type LeasedTopology,
+  type PortWishes,
   type TemporaryTopology,
 } from './temporary-topology';
 
@@ -39,6 +40,8 @@ export interface ReuseRequest {
   /** Whether a topology with other ports, or another name, will do. */
   readonly anyPorts: boolean;
   readonly anyName: boolean;
+  /** See {@link PortWishes}. */
+  readonly freesFirstPort?: boolean | undefined;
   readonly password: string | undefined;
   readonly seed: Seed | undefined;
   /** Is told why a topology is not reused. */
@@ -70,7 +73,7 @@ export async function reuseOrCreate(
   wanted: ReuseRequest,
   operation: OperationContext,
 ): Promise<TemporaryTopology> {
-  const { spec, anyPorts, anyName, password, seed, onNote } = wanted;
+  const { spec, anyPorts, anyName, freesFirstPort = false, password, seed, onNote } = wanted;
   const engine = await app.monitor.connect();
   await fetchImage(engine, spec.image, operation);
   const [{ id: image }, offers] = await Promise.all([
@@ -84,6 +87,7 @@ export async function reuseOrCreate(
     image,
     fields,
     anyPorts,
+    freesFirstPort,
     password === undefined,
     seed === undefined,
     place,
@@ -130,7 +134,10 @@ export async function reuseOrCreate(
     }
   }
 
-  const topology = await createTemporary(app, spec, anyPorts, operation, password, seed, avoided);
+  const topology = await createTemporary(app, spec, anyPorts, operation, password, seed, {
+    avoided,
+    freesFirstPort,
+  });
   try {
     // Older servers do not count subcommands, by which changes are noticed.
     if (seed || !atLeast(await serverVersionOf(engine, spec.image, operation.signal), 7, 0)) {

@@ -26,7 +26,7 @@ export async function removeTemporary(
   const { monitor } = app;
   await monitor.relist();
   const topology = monitor.store.get(id);
-  // Any other operation would make it an ordinary topology first.
+  // The removal would otherwise make it an ordinary topology first.
   if (topology) await removeTopology(app, { ...topology, temporary: undefined }, operation);
   // Without containers, a topology is not listed at once.
   else await removeByLabel(await monitor.connect(), id, operation.proveLock);

@@ -8,6 +8,7 @@ import { clearEndedWork } from '../operations/ended-work';
 import { refreshTimeSeries } from '../operations/refresh-time-series';
 import type { Application } from './application';
 import { keepTopology } from './keep-topology';
+import { whileReading } from './read-unused-topology';
 
 interface Ending {
   readonly severity: Severity;
@@ -25,6 +26,8 @@ interface Shown<T> {
   readonly exclusive?: boolean;
   /** Set if it starts servers, which then know nothing of what their modules were told before. */
   readonly startsNodes?: boolean;
+  /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
+  readonly leavesNothing?: boolean;
   /**
    * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the timeline itself.
@@ -35,13 +38,13 @@ interface Shown<T> {
 /**
  * Runs an operation on a topology. The editor, the API and the assistant tools all lock here and the operations
  * themselves never do, so operations can call each other freely. A topology that a run has left behind becomes an
- * ordinary one first.
+ * ordinary one first, unless the operation leaves nothing there.
  * @throws Failure if another operation holds the topology; what `act` throws
  */
 export async function runOperation<O extends OperationContext, T>(
   app: Application,
   topology: TopologySnapshot,
-  { doing, exclusive = true, startsNodes, entry }: Shown<T>,
+  { doing, exclusive = true, startsNodes, leavesNothing = false, entry }: Shown<T>,
   operation: O,
   act: (operation: O) => Promise<T>,
 ): Promise<T> {
@@ -51,11 +54,12 @@ export async function runOperation<O extends OperationContext, T>(
     throw new Failure(
       text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
     );
-  await keepTopology(app, topology, operation);
+  if (!leavesNothing) await keepTopology(app, topology, operation);
+  const acted = (own: O) => (leavesNothing ? whileReading(app, topology, () => act(own)) : act(own));
   const told = async (own: O): Promise<T> => {
     const result = await (entry
-      ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => act(own))
-      : act(own));
+      ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
+      : acted(own));
     // Other operations only read, or inject a fault.
     if (exclusive || startsNodes) await refreshTimeSeries(monitor, topology.id);
     return result;

@@ -15,6 +15,7 @@ import type { Secrets } from '../domain/secrets';
 import { dataNodeCount, type Spec } from '../domain/spec';
 import type { Text } from '../domain/text';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../monitor/reachability';
+import { firstFreePort } from '../operations/create/choose-ports';
 import { createTopology, type LoadData } from '../operations/create/create-topology';
 import { fetchImage } from '../operations/create/inspect-image';
 import { removeByLabel } from '../operations/remove-topology';
@@ -52,6 +53,14 @@ export interface LeasedTopology extends TemporaryTopology {
   release(): Promise<void>;
 }
 
+/** What some callers need of the ports of a temporary topology. */
+export interface PortWishes {
+  /** First ports that are not chosen, because a program may still connect to them. */
+  readonly avoided?: readonly number[];
+  /** Whether the first node's port stays free on the host, for a forwarder. In its network, the node still has it. */
+  readonly freesFirstPort?: boolean | undefined;
+}
+
 /** Other processes may take the chosen ports before the containers start. */
 const ATTEMPTS = 5;
 
@@ -61,7 +70,6 @@ const ATTEMPTS = 5;
  * on the host if containers cannot be reached from here.
  * @param anyPorts whether the ports may be chosen freely, so that parallel runs do not get in each other's way
  * @param password the one that applications log in with; generated if omitted
- * @param avoided first ports that are not chosen, because a program may still connect to them
  * @throws Failure, Cancelled; nothing is left behind then
  */
 export async function createTemporary(
@@ -71,7 +79,7 @@ export async function createTemporary(
   operation: OperationContext,
   password?: string,
   seed?: Seed,
-  avoided: readonly number[] = [],
+  { avoided = [], freesFirstPort = false }: PortWishes = {},
 ): Promise<LeasedTopology> {
   const secrets = secretsFor(spec, password);
   const loadData = await prepareSeed(app, seed);
@@ -80,7 +88,9 @@ export async function createTemporary(
   const hasPort = (port: number): boolean =>
     !anyPorts && port >= spec.firstPort && port < spec.firstPort + dataNodeCount(spec);
   const inTheWay = app.monitor.store.topologies.filter(
-    ({ name, nodes }) => name === spec.name || nodes.some(({ port }) => hasPort(port)),
+    ({ name, nodes }) =>
+      name === spec.name ||
+      nodes.some(({ port, container }) => hasPort(port) || hasPort(container?.publishedPort ?? port)),
   );
   // A killed run, or an unused topology, may still have the ports or the name.
   if (!anyPorts || inTheWay.length > 0) {
@@ -92,7 +102,7 @@ export async function createTemporary(
   const id = randomUUID();
   const { topology } = await hold(app, { topology: id, image: spec.image }, cleaned, operation, () =>
     createReachable(app, id, spec, (chosen) =>
-      createSomewhere(app, chosen, anyPorts ? () => scattered(chosen, avoided) : undefined, operation, {
+      createSomewhere(app, chosen, { anyPorts, avoided, freesFirstPort }, operation, {
         id,
         secrets,
         loadData,
@@ -253,7 +263,7 @@ async function createReachable(
 async function createSomewhere(
   app: Application,
   spec: Spec,
-  elsewhere: (() => Spec) | undefined,
+  { anyPorts, avoided, freesFirstPort }: Required<PortWishes> & { readonly anyPorts: boolean },
   operation: OperationContext,
   {
     id,
@@ -262,16 +272,30 @@ async function createSomewhere(
   }: { readonly id: string; readonly secrets: Secrets; readonly loadData: LoadData | undefined },
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const placed = await withFreePorts(app, elsewhere?.() ?? spec);
+    // A port that was asked for must not give way to the next one.
+    if (!anyPorts && attempt > 1) await assertFreePorts(app, spec);
+    const placed = await withFreePorts(app, anyPorts ? scattered(spec, avoided) : spec);
+    const firstPublishedAs = freesFirstPort ? await portBeside(app, placed) : undefined;
     try {
-      await createTopology(app.monitor, placed, secrets, operation, { id, loadData, temporary: true });
+      await createTopology(app.monitor, placed, secrets, operation, {
+        id,
+        loadData,
+        temporary: true,
+        firstPublishedAs,
+      });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');
-      if (!elsewhere || !isPortTaken || attempt === ATTEMPTS) throw error;
+      if (!(anyPorts || freesFirstPort) || !isPortTaken || attempt === ATTEMPTS) throw error;
       app.log.info(`choosing other ports: ${errorMessage(error)}`);
     }
   }
+}
+
+/** A random free port that none of the data nodes has. */
+async function portBeside(app: Application, spec: Spec): Promise<number> {
+  const port = await firstFreePort(await app.monitor.connect(), scattered(spec, []).firstPort, 1, 65_535);
+  return port >= spec.firstPort && port < spec.firstPort + dataNodeCount(spec) ? portBeside(app, spec) : port;
 }
 
 /**

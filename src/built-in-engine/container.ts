@@ -108,7 +108,7 @@ export class Container {
       this.around.prepare(this);
       this.change({ endpoints: this.around.join(this) });
       this.#publishing = await publish(this.record.ports, this.address);
-      writeServerAddress(this.root, this.address);
+      writeServerAddress(this.root, this.address, this.record.config.Labels);
       const { Entrypoint, Cmd, OpenStdin } = this.record.config;
       const program = this.program([...(Entrypoint ?? []), ...(Cmd ?? [])]);
       const { running, input, ended } = await launch(program, this.traces, OpenStdin);

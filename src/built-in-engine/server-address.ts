@@ -18,6 +18,11 @@ const OWN_PROGRAMS = 'address-given';
 
 const ADDRESS_FILE = '/etc/server-address';
 
+/** The servers of a container with this label leave their ports on 127.0.0.1 to a program of the host. */
+const OFF_LOOPBACK_LABEL = 'built-in-engine.off-loopback';
+
+const OFF_LOOPBACK_FILE = '/etc/server-off-loopback';
+
 /**
  * On ARM64, a server tests the kernel for a bug by reading /proc/self/smaps, and exits if it cannot. Servers before 6.2
  * may not know the option that prevents this.
@@ -41,7 +46,7 @@ case \${0##*/}:\${1-} in
   *-server:-v | *-server:--version | *-server:-h | *-server:--help | *-server:--test-memory | *-server:--check-system) ;;
   *-server:* | *-sentinel:*)
     read -r address <${ADDRESS_FILE}
-    if [ "$address" = 127.0.0.1 ]; then set -- "$@" --bind 127.0.0.1; else set -- "$@" --bind "$address" 127.0.0.1; fi
+    if [ "$address" = 127.0.0.1 ] || [ -e ${OFF_LOOPBACK_FILE} ]; then set -- "$@" --bind "$address"; else set -- "$@" --bind "$address" 127.0.0.1; fi
     # The option came with 7.0; an older server would end at a word that it does not know.
     case $("$own" --version) in *v=[0-6].*) ;; *) set -- "$@" --bind-source-addr "$address" ;; esac
     ${arch() === 'arm64' ? WITHOUT_KERNEL_CHECK : ''}
@@ -81,8 +86,16 @@ function stepBefore(folder: string, name: string): void {
 const isPlainFile = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
 /** Tells the script in a container which address its servers have. */
-export function writeServerAddress(root: string, address: string): void {
-  const file = pathIn(root, ADDRESS_FILE);
-  rmSync(file, { force: true });
-  writeFileSync(file, `${address}\n`, { mode: 0o644 });
+export function writeServerAddress(
+  root: string,
+  address: string,
+  labels: Readonly<Record<string, string>> = {},
+): void {
+  const write = (path: string, content: string): void => {
+    const file = pathIn(root, path);
+    rmSync(file, { force: true });
+    writeFileSync(file, content, { mode: 0o644 });
+  };
+  write(ADDRESS_FILE, `${address}\n`);
+  if (OFF_LOOPBACK_LABEL in labels) write(OFF_LOOPBACK_FILE, '');
 }

@@ -1,7 +1,7 @@
 import { homedir, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../../package.json';
-import { applicationOn, type ClosableApplication } from '../app/application';
+import { type Application, applicationOn, type ClosableApplication } from '../app/application';
 import { withLogFile } from '../app/log-file';
 import { builtInFolder, removeBuiltInEngine, startBuiltInEngine } from '../docker/built-in-engine';
 import { USUAL_CONTAINERS } from '../docker/containers';
@@ -22,6 +22,7 @@ export interface EngineOptions {
   readonly discovery?: boolean;
   /** Called when the built-in engine was started without having been asked for. */
   readonly onFallback?: () => void;
+  readonly notify?: Application['notify'];
 }
 
 /** The application without an editor. The engine is contacted when it is first needed. */
@@ -34,7 +35,12 @@ export function createApplication(options: EngineOptions, shown: Log): ClosableA
     discovery: () => ({ enabled: discovery, ignore: [] }),
     containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),
   });
-  return applicationOn(monitor, `redis-topology-lab (${hostname()}, process ${process.pid})`, version);
+  return applicationOn(
+    monitor,
+    `redis-topology-lab (${hostname()}, process ${process.pid})`,
+    version,
+    options.notify,
+  );
 }
 
 /** A separate program, bundled next to this file. It keeps running, as a Docker engine does. */

@@ -91,7 +91,10 @@ export async function perform(
     process.exitCode = MISUSED;
     return;
   }
-  const app = createApplication({ ...options, discovery, onFallback: () => out.note(FALLBACK) }, out.log);
+  const app = createApplication(
+    { ...options, discovery, onFallback: () => out.note(FALLBACK), notify: (what) => out.note(say(what)) },
+    out.log,
+  );
   // Anything may end an operation: Ctrl-C, a CI system, or the time limit. It then cleans up.
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)

@@ -27,8 +27,6 @@ export interface CheckRequest {
   readonly strict?: boolean | undefined;
   /** The port that was asked for. */
   readonly port?: number | undefined;
-  /** Whether the forwarder listens on that port, and not the server. */
-  readonly forwardsPort: boolean;
   /** Files to write reports to. */
   readonly junit?: string | undefined;
   readonly markdown?: string | undefined;
@@ -69,7 +67,7 @@ export async function checkProgram(
   try {
     const recording = await startClusterCheck(app, id, request.accepted, operation, {
       access,
-      port: request.forwardsPort ? request.port : undefined,
+      needsPort: request.port !== undefined,
       ifUnused: ifUnused(request.port),
     });
     try {

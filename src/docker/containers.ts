@@ -11,6 +11,7 @@ import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } fr
 import { hasOurLabels, LABEL, ownLabels } from './labels';
 import { isPodman, removeAtOnce } from './podman';
 import { recordFixedAddresses, withFixedAddresses } from './podman-addresses';
+import { withPortHolder } from './port-holders';
 import { createVolume, removeVolume } from './volumes';
 
 interface ContainerOptions {
@@ -25,8 +26,12 @@ interface ContainerOptions {
   readonly network?: { readonly name: string; readonly ip?: string; readonly aliases: readonly string[] };
   /** Shares this container's network instead (id or name). */
   readonly joinNetworkOf?: string;
-  /** TCP ports, published under the same number. */
-  readonly publish?: readonly { readonly port: number; readonly hostIp: string }[];
+  /** TCP ports, by default published under the same number. */
+  readonly publish?: readonly {
+    readonly port: number;
+    readonly hostIp: string;
+    readonly hostPort?: number | undefined;
+  }[];
   /**
    * With labels: a new volume, removed again if the container cannot be created. Without: an existing volume, or one
    * that the engine creates.
@@ -108,7 +113,10 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       CapDrop: ['ALL'],
       ...limitsOf(options.limits),
       PortBindings: Object.fromEntries(
-        published.map(({ port, hostIp }) => [`${port}/tcp`, [{ HostIp: hostIp, HostPort: String(port) }]]),
+        published.map(({ port, hostIp, hostPort = port }) => [
+          `${port}/tcp`,
+          [{ HostIp: hostIp, HostPort: String(hostPort) }],
+        ]),
       ),
       ...(networkMode ? { NetworkMode: networkMode } : {}),
       ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
@@ -141,9 +149,15 @@ function mount({ name, target }: NonNullable<ContainerOptions['volume']>): Docke
 }
 
 /** Starts a container. No error if it is already running. @throws Failure, Cancelled. */
-export function startContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+export async function startContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const what = text('Container {0} could not be started', shortContainerId(id));
-  return act(engine, id, what, (c, abortSignal) => c.start({ abortSignal }), signal, 60_000);
+  try {
+    await act(engine, id, what, (c, abortSignal) => c.start({ abortSignal }), signal, 60_000);
+  } catch (error) {
+    throw error instanceof Failure && error.remedies.includes('choosePorts')
+      ? await withPortHolder(engine, id, error)
+      : error;
+  }
 }
 
 /** Seconds the server gets to exit before it is killed. */

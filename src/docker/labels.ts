@@ -82,6 +82,12 @@ export const LABEL = {
   version: `${PREFIX}version`,
 } as const;
 
+/**
+ * Has the built-in engine keep a server off 127.0.0.1, which its containers share with the host
+ * (built-in-engine/server-address.ts).
+ */
+export const OFF_LOOPBACK: Readonly<Record<string, string>> = { 'built-in-engine.off-loopback': 'true' };
+
 const VERSION = '1';
 
 /** The labels shared by a topology's containers, volumes, and network. */

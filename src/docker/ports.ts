@@ -1,55 +1,12 @@
 import { connect, createServer, isIPv6 } from 'node:net';
-import type Dockerode from 'dockerode';
-import { text } from '../domain/text';
 import { timeLimits } from '../time-limits';
-import { type Engine, request } from './engine';
-import { isNotFound } from './engine-errors';
+import type { Engine } from './engine';
 import { exec } from './exec';
+import { portHolders } from './port-holders';
 
-/** How many containers to inspect at a time. */
-const TOGETHER = 8;
-
-/**
- * The host ports published by any of the engine's containers, including stopped ones, which will need them again.
- * @throws Failure, Cancelled.
- */
-export function takenPorts(engine: Engine, signal?: AbortSignal): Promise<Set<number>> {
-  const what = text('The ports in use on "{0}" could not be determined', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<Set<number>> => {
-    const containers = await engine.docker.listContainers({ all: true, abortSignal });
-    const ports = new Set<number>();
-    for (const port of containers.flatMap((container) => container.Ports ?? [])) ports.add(port.PublicPort);
-    // The list includes ports of running containers only. Inspecting one that is starting waits for the start, so those
-    // that cannot have ports, such as the guard of this very run, are left out.
-    const stopped = containers.filter(
-      ({ State, HostConfig }) =>
-        State !== 'running' && State !== 'paused' && HostConfig?.NetworkMode !== 'none',
-    );
-    for (let at = 0; at < stopped.length; at += TOGETHER) {
-      const some = stopped.slice(at, at + TOGETHER);
-      const wanted = await Promise.all(some.map(({ Id }) => wantedPorts(engine, Id, abortSignal)));
-      for (const port of wanted.flat()) ports.add(port);
-    }
-    ports.delete(0);
-    return ports;
-  };
-  return request(engine, what, ask, { signal });
-}
-
-async function wantedPorts(engine: Engine, id: string, abortSignal: AbortSignal): Promise<number[]> {
-  try {
-    const info = await engine.docker.getContainer(id).inspect({ abortSignal });
-    const bindings: Partial<Dockerode.PortMap> = info.HostConfig.PortBindings ?? {};
-    const ports = Object.values(bindings).flatMap((hosts) =>
-      (hosts ?? []).map(({ HostPort }) => Number(HostPort)),
-    );
-    return ports.filter((port) => port > 0);
-  } catch (error) {
-    // The container was removed after it was listed.
-    if (isNotFound(error)) return [];
-    throw error;
-  }
-}
+/** The host ports that the engine's containers publish or will need again. @throws Failure, Cancelled */
+export const takenPorts = async (engine: Engine, signal?: AbortSignal): Promise<Set<number>> =>
+  new Set((await portHolders(engine, signal)).map(({ port }) => port));
 
 /** Whether a TCP port of this machine is free, both on loopback and on all addresses. For local engines only. */
 export async function isHostPortFree(port: number, platform = process.platform): Promise<boolean> {

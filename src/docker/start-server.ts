@@ -22,6 +22,7 @@ import { replaceFile } from './file-owners';
 import { readPlainFile } from './files';
 import { readNodeLabels } from './labels';
 import { readLogTail } from './logs';
+import { PortHeld } from './port-holders';
 import { assertHolder } from './shared-network';
 
 /** Where our cluster nodes keep this file, and by default those of the official images. */
@@ -69,7 +70,10 @@ async function startOnItsPorts(engine: Engine, id: string, signal?: AbortSignal)
     // The ports of an existing container cannot be changed.
     throw new Failure(error.what, {
       why: error.why,
-      next: text('Another program uses this port. Stop that program, then try again.'),
+      next:
+        error instanceof PortHeld
+          ? error.next
+          : text('Another program uses this port. Stop that program, then try again.'),
       remedies: ['retry'],
       cause: error,
     });

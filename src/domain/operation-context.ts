@@ -15,6 +15,8 @@ export interface OperationContext {
   readonly proveLock?: (() => Promise<void>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse (see loss.ts). */
   readonly acceptLoss?: boolean | undefined;
+  /** Is told, instead of the user, that a topology which a run has left has become permanent. */
+  readonly onKept?: ((what: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
   readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;
 }

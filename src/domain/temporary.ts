@@ -18,6 +18,6 @@ export function temporaryWarning(state: TemporaryState): Text {
   return state === 'inUse'
     ? text('This topology’s data is deleted when the run ends.')
     : text(
-        'The next run may delete this topology’s data. Any other operation on the topology makes it permanent.',
+        'The next run may delete this topology’s data. An operation that changes the topology makes it permanent.',
       );
 }

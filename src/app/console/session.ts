@@ -183,7 +183,9 @@ export class ConsoleSession {
       await this.#askFirst(attempt);
       if (isStream(words)) return await this.#stream(entry, attempt, running);
       const exclusive = this.#connection(node).executedBy(words).some(needsLock);
-      const shown = { doing: text('A command in the console'), exclusive };
+      const leavesNothing =
+        topology.temporary !== undefined && !mayWrite(words, await this.#observer.commands(node));
+      const shown = { doing: text('A command in the console'), exclusive, leavesNothing };
       const operation: OperationContext = { signal, step: () => {} };
       const send = () =>
         runOperation(this.#app, topology, shown, operation, (own) => this.#send(attempt, own));

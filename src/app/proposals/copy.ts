@@ -115,7 +115,7 @@ async function copyData(
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
   const shown = { doing: text('Copying the data of {0} to {1}', source.name, target.name) };
-  const backup = await runOperation(app, source, shown, operation, (own) =>
+  const backup = await runOperation(app, source, { ...shown, leavesNothing: true }, operation, (own) =>
     createBackup(monitor, source.id, suggestedBackupName(source.name, saved), own),
   );
   try {

@@ -85,10 +85,22 @@ export function changingTool<Name extends ToolName>(
       const { question } = planned;
       return question && { ...question, remarks: [...notes, ...question.remarks] };
     },
-    async act(_app, given, operation, decide, translate) {
+    async act(app, given, operation, decide, translate) {
       const input = parseInput(name, given);
-      const call = { operation: { ...operation, acceptLoss: acceptsLoss(input) }, decide, translate };
-      const lines = await plans.take(input).run(call);
+      const kept: Text[] = [];
+      const own = {
+        ...operation,
+        acceptLoss: acceptsLoss(input),
+        onKept: (what: Text) => void kept.push(what),
+      };
+      const done = await plans
+        .take(input)
+        .run({ operation: own, decide, translate })
+        .catch((error: unknown) => {
+          for (const what of kept) app.notify(what);
+          throw error;
+        });
+      const lines = [...done, ...kept];
       return lines.map((line) => (typeof line === 'string' ? line : render(line, translate))).join('\n');
     },
   };

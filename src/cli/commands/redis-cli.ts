@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
+import { keepingOnWrite } from '../../app/cli-on-leftover';
 import { CliSession } from '../../app/cli-session';
-import { keepTopology } from '../../app/keep-topology';
 import { cliLoginOf, runRedisCli } from '../../app/redis-cli';
 import { selectNode } from '../../app/select-node';
 import { Failure } from '../../domain/failure';
@@ -37,19 +37,17 @@ async function redisCli(
   const { stdin, stdout, stderr } = process;
   if (node.container?.state !== 'running')
     throw new Failure(text('{0} is not running', node.name), { why: node.container?.state });
-  await keepTopology(app, topology, operation);
   const args = options.json ? ['--json', ...given] : given;
-  out.clear();
-  if (stdin.isTTY && stdout.isTTY) return onTerminal(invocation, topology, node, args);
+  const isTerminal = stdin.isTTY && stdout.isTTY;
   // A plain command must not consume the input of the shell loop that it runs in.
-  const mayRead = given[0]?.startsWith('-') ?? true;
-  const streams = {
-    stdin: mayRead ? stdin : undefined,
-    stdout,
-    stderr,
-    signal: AbortSignal.any([operation.signal, out.closed]),
-  };
-  return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
+  const mayRead = !isTerminal && (given[0]?.startsWith('-') ?? true);
+  const call = { topology, node, args, input: mayRead ? stdin : undefined };
+  return keepingOnWrite(app, call, operation, (input) => {
+    out.clear();
+    if (isTerminal) return onTerminal(invocation, topology, node, args);
+    const streams = { stdin: input, stdout, stderr, signal: AbortSignal.any([operation.signal, out.closed]) };
+    return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
+  });
 }
 
 async function onTerminal(

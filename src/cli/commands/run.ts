@@ -194,18 +194,21 @@ async function run(
   await assertReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
   const onNote = (note: Text): void => out.note(say(note));
-  // A server that is kept, or has a name by which containers find it, needs the port itself.
-  const mayForwardPort = options.checkCluster && port !== undefined && !keepOnFailure && !options.set?.name;
-  const forwardsPort = mayForwardPort === true && (await canForwardPort(app, spec));
+  // A server that is meant to be used after the run needs its port itself.
+  const mayStay = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
+  const freesFirstPort = options.checkCluster === true && !mayStay && (await canForwardPort(app, spec));
   const request = {
     spec,
     password,
-    anyPorts: port === undefined || options.endpoint === true || forwardsPort,
+    anyPorts: port === undefined || options.endpoint === true,
+    freesFirstPort,
     seed: seed && { ...seed, onLoaded: onNote },
   };
   const topology = options.reuse
     ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
-    : await createTemporary(app, spec, request.anyPorts, operation, password, request.seed);
+    : await createTemporary(app, spec, request.anyPorts, operation, password, request.seed, {
+        freesFirstPort,
+      });
   let code = 0;
   let opened: OpenEndpoint | undefined;
   let forwarded: ForwardedNodes | undefined;
@@ -227,7 +230,7 @@ async function run(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
     if (options.checkCluster)
-      code = await checkProgram(invocation, topology, { ...options, spec, words, accepted, forwardsPort });
+      code = await checkProgram(invocation, topology, { ...options, spec, words, accepted });
     else if (drill === undefined)
       code = await runProgram(program, args, (opened ?? topology.access).variables, deadline);
     else {

@@ -78,6 +78,8 @@ interface CreationOptions {
   readonly loadData?: LoadData | undefined;
   /** Marks it as the topology of a run, which the next run removes if this process is killed. */
   readonly temporary?: boolean;
+  /** The port on which the first node is published, if its own has to stay free on the host. */
+  readonly firstPublishedAs?: number | undefined;
 }
 
 /**
@@ -114,6 +116,7 @@ async function createOnce(
     unconnected = exercise,
     loadData,
     temporary = false,
+    firstPublishedAs,
   }: CreationOptions,
 ): Promise<{ id: string }> {
   // The spec may be that of another topology.
@@ -172,6 +175,7 @@ async function createOnce(
         containers,
         addition: undefined,
         temporary,
+        firstPublishedAs,
         creator: work.creator,
       };
       return launchNodes(engine, launching, secrets, operation, connections);

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { type ContainerSettings, createContainer, limitsFrom, startContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files';
-import { writeNodeLabels } from '../../docker/labels';
+import { OFF_LOOPBACK, writeNodeLabels } from '../../docker/labels';
 import { exitReport } from '../../docker/logs';
 import { attachedNetworks, networkAddresses } from '../../docker/networks';
 import { writeVolumeLabels } from '../../docker/node-volumes';
@@ -42,6 +42,8 @@ interface LaunchOptions {
   readonly creator: string;
   /** Whether the topology is that of a run. */
   readonly temporary?: boolean;
+  /** The port on which the first node is published, if its own has to stay free on the host. */
+  readonly firstPublishedAs?: number | undefined;
 }
 
 /** Creates and starts the containers of all nodes. @param opened receives each connection, for the caller to close */
@@ -69,7 +71,8 @@ export async function launchNodes(
     const id = await createNode(engine, what, node, holder?.id, operation.signal);
     const sharedNetwork = await holderUp;
     await startContainer(engine, id, operation.signal);
-    const { address: ip, port: publishedPort, container: name } = node;
+    const { address: ip, container: name } = node;
+    const publishedPort = otherHostPort(what, node) ?? node.port;
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
     const place = { ...node, container };
     members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate));
@@ -77,6 +80,9 @@ export async function launchNodes(
   await settleAll<unknown>([holderUp, launched, loadClient()]);
   return what.nodes.flatMap((node) => members.get(node) ?? []);
 }
+
+const otherHostPort = ({ firstPublishedAs }: LaunchOptions, { index }: PlannedNode): number | undefined =>
+  index === 0 ? firstPublishedAs : undefined;
 
 async function startHolder(
   engine: Engine,
@@ -152,18 +158,19 @@ async function createNode(
     creator: what.creator,
     spec,
   });
+  const hostPort = otherHostPort(what, node);
   const containerId = await createContainer(
     engine,
     {
       name: node.container,
       image: what.image ?? spec.image,
       command: node.command,
-      labels: what.temporary ? { ...labels, ...MARKED_CONTAINER } : labels,
+      labels: { ...labels, ...(what.temporary && MARKED_CONTAINER), ...(hostPort && OFF_LOOPBACK) },
       ...(holder
         ? { joinNetworkOf: holder }
         : {
             network: { name: network, ip: node.address, aliases: [node.name] },
-            publish: [{ port: node.port, hostIp: containers.publishOn }],
+            publish: [{ port: node.port, hostIp: containers.publishOn, hostPort }],
           }),
       ...start.runsAs,
       // Sentinels load no modules.

@@ -71,15 +71,35 @@ function usesData(entry: unknown): boolean {
   );
 }
 
-/** A program that connects for each job is in no list of clients, but its commands are counted. */
-async function assertNoDataCommands(node: NodeHandle, commands: readonly string[]): Promise<void> {
+const writesData = (entry: unknown): boolean =>
+  usesData(entry) && !listOf(listOf(entry)[2]).includes('readonly');
+
+/**
+ * A program that connects for each job is in no list of clients, but its commands are counted.
+ * @param counts which commands, by their entries in the reply to COMMAND INFO, show that the server was used
+ */
+async function assertNoCommands(node: NodeHandle, counts: (entry: unknown) => boolean): Promise<void> {
+  const commands = await refuseCommands(node, LEAVES_TRACES, MAY_CHANGE_SECRETS);
+  // A replica also counts what its master sent it while the last run was being emptied.
+  if (node.role !== 'master') return;
   const [entries] = await runAll(node, [['COMMAND', 'INFO', ...commands]]);
-  const used = commands.filter((name, i) => !OWN_PROBES.test(name) && usesData(listOf(entries)[i]));
+  const used = commands.filter((name, i) => !OWN_PROBES.test(name) && counts(listOf(entries)[i]));
   if (used.length > 0)
     throw notAsNew(
       node.name,
       `a program has sent ${used.join(', ').replaceAll('|', ' ').toUpperCase()} since the last run`,
     );
+}
+
+/** Makes sure that nothing has worked with the data since the last run. @throws Failure, NoRoute, NoReply, ServerError */
+export async function assertUntouched(nodes: readonly NodeHandle[]): Promise<void> {
+  await settleAll(nodes.filter(isData).map((node) => assertNoCommands(node, usesData)));
+}
+
+/** Takes reads out of the statistics. @throws Failure if anything else was done; NoRoute, NoReply, ServerError */
+export async function forgetReads(nodes: readonly NodeHandle[]): Promise<void> {
+  await settleAll(nodes.filter(isData).map((node) => assertNoCommands(node, writesData)));
+  await resetStatistics(nodes);
 }
 
 /** Takes back the settings and users of a run. @throws Failure if anything else differs; NoRoute, NoReply, ServerError */
@@ -105,11 +125,7 @@ export async function restoreSetup(node: NodeHandle, before: NodeSetup): Promise
 
 /** Makes sure that nobody has taken to a server while it was unused. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
 export async function assertUnused(node: NodeHandle, signal: AbortSignal): Promise<void> {
-  if (isData(node)) {
-    const commands = await refuseCommands(node, LEAVES_TRACES, MAY_CHANGE_SECRETS);
-    // A replica also counts what its master sent it while the last run was being emptied.
-    if (node.role === 'master') await assertNoDataCommands(node, commands);
-  }
+  await assertUntouched([node]);
   const isAlone = async (): Promise<true | NotYet> => {
     const clients = parseClientList(String(await node.connection.run(['CLIENT', 'LIST'])));
     return clients.every(isInternal) || new NotYet('a program is still connected');

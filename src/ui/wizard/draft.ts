@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { withFreePorts } from '../../app/create';
+import { holderOfPorts, withFreePorts } from '../../app/create';
 import { listAllContainers } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { listLocalImages } from '../../docker/images';
@@ -8,6 +8,7 @@ import { listTopologyVolumes } from '../../docker/volumes';
 import type { AbsentMachine, MachineFacts } from '../../domain/create/placement';
 import { NEWEST_REDIS } from '../../domain/official-images';
 import { defaultSpec, type Shape, type Spec } from '../../domain/spec';
+import type { Text } from '../../domain/text';
 import { freeName } from '../../domain/validate-spec';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { needsHostClients } from '../../monitor/reachability';
@@ -66,6 +67,8 @@ export interface WizardContext {
   localImages(): Promise<readonly string[]>;
   /** Moves the spec's ports up until all are free. @throws Failure if there is no such range */
   withFreePorts(spec: Spec): Promise<Spec>;
+  /** Names the topology or container that has one of some consecutive ports. */
+  holderOfPorts(first: number, count: number): Promise<Text | undefined>;
 }
 
 /** The context for an engine. @throws Failure if the engine is not responding */
@@ -81,6 +84,7 @@ export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardCont
     takenNames: () => takenNames(monitor, engine),
     localImages: () => listLocalImages(engine),
     withFreePorts: (spec) => withFreePorts({ monitor }, spec),
+    holderOfPorts: (first, count) => holderOfPorts({ monitor }, first, count),
   };
 }
 

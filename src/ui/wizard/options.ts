@@ -287,9 +287,11 @@ function portStep(field: PortField, context: WizardContext): Step<Draft> {
 async function taken(spec: Draft['spec'], field: PortField, context: WizardContext) {
   try {
     const free = portOf(await context.withFreePorts(spec), field);
-    return free === portOf(spec, field)
-      ? undefined
-      : text('Some of these ports are in use. A free range starts at port {0}.', free);
+    const first = portOf(spec, field);
+    if (free === first) return undefined;
+    const inUse = text('Some of these ports are in use. A free range starts at port {0}.', free);
+    const holder = await context.holderOfPorts(first, free - first);
+    return holder ? text('{0} {1}', inUse, holder) : inUse;
   } catch (error) {
     if (error instanceof Failure) return error.what;
     throw error;

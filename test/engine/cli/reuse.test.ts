@@ -9,7 +9,7 @@ import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/li
 import { readOffers, writeOffer } from '../../../src/docker/reuse-offers';
 import { removeVolume } from '../../../src/docker/volumes';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { cli, succeed } from '../../fixtures/command-line';
+import { cli, startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
@@ -250,6 +250,41 @@ test('the next run gets it back empty, until up makes it an ordinary topology', 
   await send(first.nodes[0], 'SET order 1');
   expect((await run()).name).not.toBe(first.name);
   expect(await send(first.nodes[0], 'GET order')).toEqual(['1']);
+});
+
+test('commands that only read leave it to the next run; a write keeps it, and a conflict then names it', async () => {
+  const run = runsOf();
+  const first = await run();
+  const { name } = first;
+  await first.remove();
+  const piped = (input: string) => startWithInput(input, ['cli', name]).ended;
+  await succeed('cli', name, 'GET', 'a');
+  expect(await piped('PING\nEXISTS a\n')).toEqual({ code: 0, stdout: 'PONG\n0\n', stderr: '' });
+  await succeed('backup', name, name);
+  await succeed('remove-backup', name);
+  const second = await run();
+  expect(second.name, notes.join('\n')).toBe(name);
+  await second.remove();
+
+  expect((await piped('PING\nSET mine 1')).stderr).toContain(`${name} is now a permanent topology`);
+  const firstPort = Number(first.env.REDIS_PORT);
+  await expect(run({ firstPort })).rejects.toThrow(`Port ${firstPort} belongs to the topology ${name}.`);
+  expect(await send(first.nodes[0], 'GET mine')).toEqual(['1']);
+});
+
+test('a read does not hide that a program has used it', { tags: ['release'] }, async () => {
+  const run = runsOf();
+  const first = await run();
+  await first.remove();
+  await send(first.nodes[0], 'GET job');
+  await succeed('cli', first.name, 'GET', 'a');
+  expect((await run()).name).not.toBe(first.name);
+});
+
+test('down does not call it permanent', { tags: ['release'] }, async () => {
+  const first = await runsOf()();
+  await first.remove();
+  expect(await cli('down', first.name)).toMatchObject({ code: 0, stderr: '' });
 });
 
 test.for(['INCR jobs', 'GET job', 'EVAL return 0'])(

@@ -12,7 +12,7 @@ import { listLeaseVolumes, listTopologyVolumes, removeVolume } from '../../../sr
 import type { TemporaryState, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { succeed } from '../../fixtures/command-line';
+import { cli } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
@@ -134,11 +134,12 @@ test('the offer of an earlier version marks its topology until an operation with
 });
 
 test.each([['cli', 'SET', 'mine', '1'], ['traffic', '--for', '1s'], ['start'], ['apply', '--replicas', '0']])(
-  '%s takes no lock, but also makes a topology an ordinary one',
+  '%s takes no lock, but also makes a topology an ordinary one, and says so',
   async (command, ...rest) => {
     const { id, name } = await fixture.create(await single());
     await offer(fixture.get(id));
-    await succeed(command, name, ...rest);
+    const { code, stderr } = await cli(command, name, ...rest);
+    expect([code, stderr]).toEqual([0, expect.stringContaining(`${name} is now a permanent topology`)]);
     expect(await stateOf(id)).toBeUndefined();
   },
 );

@@ -93,21 +93,33 @@ test('a pipeline across nodes and refused commands are seen, and fail the run on
   );
 });
 
-test('a port that is built in leads through the forwarder, and the server’s own port is recorded too', {
-  tags: ['release'],
-}, async () => {
+/** Sends a command from a container in the topology's network. */
+const fromNetwork = (command: string): string =>
+  `(({ REDIS_TOPOLOGY: name, REDIS_PORT: port }) => child_process.execSync(
+    \`docker run --rm --network \${name} redis:8.0 redis-cli -e -h \${name}-\${port} -p \${port} ${command}\`))(process.env)`;
+
+test('a port that is built in leads through the forwarder, and in its network to the server', async () => {
   const port = await freePort();
   const builtIn = `new (require('ioredis'))(${port}, '127.0.0.1')`;
   const { stdout, stderr } = await check(
-    `((redis) => ${PIPELINE})(${builtIn}),
-    redis.info('server').then((info) => new (require('ioredis'))(Number(/tcp_port:(\\d+)/.exec(info)[1]), '127.0.0.1').mget('a', 'b'))`,
+    `${fromNetwork('MGET a b')}, ((redis) => ${PIPELINE})(${builtIn}), console.log('port', process.env.REDIS_PORT)`,
     ['--port', `${port}`],
   );
   expect(stdout, stderr).toMatch(
     /MGET a b .*Possible pipeline: item:\* .*did not use the port in REDIS_URL/s,
   );
-  expect(stdout).toContain(`--port ${port} --`);
+  expect(stdout).toContain(`port ${port}\n`);
+  expect(stdout).toContain(`--port ${port} -- ${process.execPath} …`);
 });
+
+test.for(['0', '1'])(
+  'REDIS_PORT is also the server’s port in its network, with %s replicas',
+  { tags: ['release'] },
+  async (replicas) => {
+    const { stdout, stderr } = await check(fromNetwork('MGET a b'), ['--replicas', replicas]);
+    expect(stdout, stderr).toMatch(/MGET a b .*did not use the port in REDIS_URL/s);
+  },
+);
 
 test('the last commands of a program are checked, although it does not wait for their replies', {
   tags: ['release'],

@@ -35,6 +35,7 @@ async function run({ correction, ...around }: Around = {}) {
     takenNames: async () => taken,
     localImages: async () => around.images ?? ['redis:8.0', 'redis:7.0', 'ubuntu:24.04'],
     withFreePorts: around.ports ?? (async (spec: Spec) => spec),
+    holderOfPorts: async () => undefined,
   };
   const sequence = { title: 'Create Topology', first: correction && SUMMARY_STEP };
   const steps = wizardSteps(surroundings, correction);

@@ -12,23 +12,27 @@ import { listBackups } from '../../../src/docker/volumes';
 import type { Backup } from '../../../src/domain/backup';
 import { assertChecks } from '../../../src/domain/checks';
 import { specToRepeat } from '../../../src/domain/current-spec';
+import type { Spec } from '../../../src/domain/spec';
 import { observedRole } from '../../../src/domain/topology';
 import { topologyFile } from '../../../src/domain/topology-file';
 import { restoreBackup as restoreFrom } from '../../../src/operations/backup/restore-backup';
 import { TimelineStorage } from '../../../src/ui/panel/timeline-storage';
 import { Fixture, work } from '../../fixtures/fixture';
 import { pathOf } from '../../fixtures/restore-path';
-import { makeWith } from './make-with';
+import { forRelease, testRows } from '../../fixtures/variants';
+import { makeWith, type Release } from './make-with';
 
-test.each([
-  ['1.0.0', 'aaa90f8', undefined],
-  ['1.1.0', 'ab0aab8', undefined],
-  ['1.2.0', 'e6aad97b', { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] }],
-  ['1.3.0', 'e87cf217', { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] }],
+const CHANGES = { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] };
+
+testRows<[Release, Partial<Spec> | undefined]>([
+  forRelease(['1.0.0', undefined]),
+  forRelease(['1.1.0', undefined]),
+  forRelease(['1.2.0', CHANGES]),
+  forRelease(['1.3.0', CHANGES]),
+  ['1.4.0', CHANGES],
 ])(
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
-  { timeout: 300_000 },
-  async (version, commit, changes) => {
+  async (version, changes) => {
     const fixture = new Fixture();
     const app = applicationOn(fixture.monitor, 'an updated window', 'next');
     const specs = [
@@ -46,7 +50,7 @@ test.each([
       await app.close();
     }, 60_000);
 
-    const { topologies, stored } = await makeWith(version, commit, { specs, changes });
+    const { topologies, stored } = await makeWith(version, { specs, changes });
     const memento = { keys: () => [], get: (key: string) => stored[key], update: async () => {} } as Memento;
     const storage = new TimelineStorage(memento, app.timeline, fixture.monitor.store, app.log);
     onTestFinished(() => storage.dispose());
@@ -93,9 +97,10 @@ test.each([
       expect((await readTopology(app, name)).spec).toMatchObject(edited.fields);
     }
   },
+  300_000,
 );
 
-test('an exercise that 1.2.0 began goes on at the same step', async () => {
+test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'] }, async () => {
   const fixture = new Fixture();
   const app = applicationOn(fixture.monitor, 'an updated window', 'next');
   const exerciseSpec = await fixture.spec('replication', 'redis:8.0');
@@ -105,7 +110,7 @@ test('an exercise that 1.2.0 began goes on at the same step', async () => {
     await app.close();
   }, 60_000);
 
-  const { progress } = await makeWith('1.2.0', 'e6aad97b', { specs: [], exerciseSpec });
+  const { progress } = await makeWith('1.2.0', { specs: [], exerciseSpec });
   expect(progress).toEqual({ shape: 'replication', done: 1 });
   expect((await read()).exercise).toEqual(progress);
   await doExerciseStep(app, await read(), work());

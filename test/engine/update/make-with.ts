@@ -11,6 +11,16 @@ import { projectDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 import { Unavailable } from '../../lab/unavailable';
 
+const COMMITS = {
+  '1.0.0': 'aaa90f8',
+  '1.1.0': 'ab0aab8',
+  '1.2.0': 'e6aad97b',
+  '1.3.0': 'e87cf217',
+  '1.4.0': '981da7d4',
+};
+
+export type Release = keyof typeof COMMITS;
+
 interface Made {
   readonly topologies: readonly {
     readonly id: string;
@@ -24,9 +34,11 @@ interface Made {
   readonly transcript?: readonly ConsoleEntry[];
   /** The names of the topologies that wait to be reused. */
   readonly offered: readonly string[];
+  /** The name of the topology whose run has died. */
+  readonly abandoned?: string;
 }
 
-interface Wanted {
+export interface Wanted {
   readonly specs: readonly Spec[];
   /** Applied to each topology after its creation. */
   readonly changes?: Partial<Spec> | undefined;
@@ -34,6 +46,8 @@ interface Wanted {
   readonly exerciseSpec?: Spec;
   /** Runs with `reuse`, and how long ago they ended. */
   readonly offers?: readonly { readonly options: TopologyOptions; readonly agoMs: number }[];
+  /** A run that dies with the process. */
+  readonly abandons?: TopologyOptions;
   /** Whether each topology goes through a drill, while a program uses it. */
   readonly drills?: boolean;
   /** Whether the process dies while it restores the backup of the first topology. */
@@ -41,9 +55,10 @@ interface Wanted {
 }
 
 /** Has the released code itself create the topologies. */
-export async function makeWith(version: string, commit: string, wanted: Wanted): Promise<Made> {
+export async function makeWith(version: Release, wanted: Wanted): Promise<Made> {
   const folder = mkdtempSync(join(tmpdir(), 'release-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
+  const commit = COMMITS[version];
   const limits = { timeoutMs: 180_000, cwd: folder };
   const archive = ['-C', projectDir, 'archive', '-o', join(folder, 'src.tar'), commit, 'src', 'package.json'];
   if ((await tryRun('git', archive, limits)).code !== 0) throw new Unavailable('a clone with its history');

@@ -1,15 +1,17 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { projectDir } from '../../lab/paths';
 import { jsonFields } from './json-fields';
 import for110 from './script-for-1.1.0.json';
 import for110WithReplicas from './script-for-1.1.0-with-replicas.json';
 import for120 from './script-for-1.2.0.json';
 import for130 from './script-for-1.3.0.json';
+import for140 from './script-for-1.4.0.json';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -22,15 +24,16 @@ interface Line {
 
 // The exit codes and fields were recorded from each release. Never record them again. A line without them only sets
 // something up.
-test.for<[string, readonly Line[]]>([
-  ['1.1.0', for110],
-  ['1.1.0 with replicas', for110WithReplicas],
-  ['1.2.0', for120],
-  ['1.3.0', for130],
+testRows<[string, readonly Line[]]>([
+  forRelease(['1.1.0', for110]),
+  forRelease(['1.1.0 with replicas', for110WithReplicas]),
+  forRelease(['1.2.0', for120]),
+  forRelease(['1.3.0', for130]),
+  forRelease(['1.4.0', for140]),
+  ['1.4.0, in brief,', for140.filter(({ brief }) => brief)],
 ])(
   'a script for %s gets the same exit codes, and all JSON fields',
-  { timeout: 480_000 },
-  async ([, script]) => {
+  async (_, script) => {
     const { name, firstPort } = await fixture.spec('cluster', 'redis:8.0');
     const folder = mkdtempSync(join(tmpdir(), 'script-'));
     onTestFinished(async () => {
@@ -56,4 +59,5 @@ test.for<[string, readonly Line[]]>([
         .toEqual([]);
     }
   },
+  480_000,
 );

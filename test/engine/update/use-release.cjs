@@ -104,9 +104,13 @@ const RELEASES = {
       },
     };
   },
+  '1.4.0': () => RELEASES['1.3.0'](),
 };
 
-async function main(version, { specs, changes, exerciseSpec, offers = [], drills, interruptsRestore }) {
+async function main(
+  version,
+  { specs, changes, exerciseSpec, offers = [], abandons, drills, interruptsRestore },
+) {
   const release = RELEASES[version]();
   const { monitor, timeline, stored, create, change, exercise, backUp, close } = release;
   const made = [];
@@ -129,7 +133,8 @@ async function main(version, { specs, changes, exerciseSpec, offers = [], drills
   const transcript = exerciseSpec && (await release.transcript?.(exerciseSpec.name));
   const offered = [];
   for (const offer of offers) offered.push(await release.offer(offer));
-  const result = () => JSON.stringify({ topologies, stored, progress, transcript, offered });
+  const abandoned = abandons && (await load('cli/library').startTopology(abandons)).name;
+  const result = () => JSON.stringify({ topologies, stored, progress, transcript, offered, abandoned });
   if (interruptsRestore)
     await release.beginRestore(specs[0].name, () => {
       writeSync(process.stdout.fd, result());

@@ -8,17 +8,31 @@ import { readJson, readText } from '../../fixtures/offline/project-files';
 import type * as Api110 from './api-of-1.1.0';
 import type * as Api120 from './api-of-1.2.0';
 import type * as Api130 from './api-of-1.3.0';
+import type * as Api140 from './api-of-1.4.0';
 import type * as Library110 from './library-of-1.1.0';
 import type * as Library120 from './library-of-1.2.0';
 import type * as Library130 from './library-of-1.3.0';
+import type * as Library140 from './library-of-1.4.0';
 import { type Manifest, surfaceOf } from './surface';
 
 const current = surfaceOf(readJson<Manifest>('package.json'), await createProgram(), ALL_RULES);
 const isRequirement = (line: string): boolean => line.startsWith('requires ');
 
-describe.each(['1.1.0', '1.2.0', '1.3.0'])('since %s', (version) => {
-  const released = readText(`test/unit/released/surface-of-${version}.txt`).trim().split('\n');
+const linesOf = (file: string): string[] => readText(`test/unit/released/${file}.txt`).trim().split('\n');
 
+/** A surface after a release has added (`+`) and dropped (`-`) lines. */
+function changedBy(version: string, before: readonly string[]): string[] {
+  const changes = linesOf(`surface-changes-in-${version}`);
+  const added = changes.filter((line) => line.startsWith('+ ')).map((line) => line.slice(2));
+  return [...before.filter((line) => !changes.includes(`- ${line}`)), ...added];
+}
+
+describe.each([
+  ['1.1.0', linesOf('surface-of-1.1.0')],
+  ['1.2.0', linesOf('surface-of-1.2.0')],
+  ['1.3.0', linesOf('surface-of-1.3.0')],
+  ['1.4.0', changedBy('1.4.0', linesOf('surface-of-1.3.0'))],
+])('since %s', (version, released) => {
   test('every released command, setting, task, tool, flag and finding still exists', () => {
     expect(released.filter((line) => !isRequirement(line) && !current.includes(line))).toEqual([]);
   });
@@ -47,9 +61,12 @@ type Strict<T> = { [K in keyof T]: T[K] extends (...args: infer A) => infer R ? 
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api110.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api120.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api130.TopologyLabApi>>();
+expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api140.TopologyLabApi>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library110.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library120.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library130.TestTopology>>();
+expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library140.TestTopology>>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library110.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library120.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library130.startTopology>();
+expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library140.startTopology>();

@@ -1,0 +1,146 @@
+// What releases have stored on the engine since 1.3.0.
+import { execFileSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { applicationOn } from '../../../src/app/application';
+import { doExerciseStep } from '../../../src/app/exercise';
+import { readTopology } from '../../../src/app/topologies';
+import { startTopology } from '../../../src/cli/library';
+import { listBackups } from '../../../src/docker/volumes';
+import { containerOf } from '../../../src/domain/topology';
+import { transcriptOf } from '../../../src/monitor/transcript';
+import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { cli, succeed } from '../../fixtures/command-line';
+import { Fixture, work } from '../../fixtures/fixture';
+import { describeRows, forRelease } from '../../fixtures/variants';
+import { makeWith, type Release, type Wanted } from './make-with';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const fixture = new Fixture();
+const app = applicationOn(fixture.monitor, 'an updated window', 'next');
+afterAll(() => app.close());
+
+/** Removes a topology and its backups after the test. */
+function removeLater(name: string): void {
+  onTestFinished(async () => {
+    await cli('down', name);
+    const engine = await fixture.engine();
+    for (const { id, topology } of (await listBackups(engine)).saved)
+      if (topology.name === name) await deleteBackup(engine, id);
+  }, 60_000);
+}
+
+async function newSpec() {
+  const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
+  removeLater(spec.name);
+  return spec;
+}
+
+/** The containers, volumes and networks that the engine has for a topology. */
+const partsOf = (name: string): string[] =>
+  [
+    ['ps', '-a'],
+    ['volume', 'ls'],
+    ['network', 'ls'],
+  ].flatMap((list) =>
+    String(execFileSync('docker', [...list, '-q', '--filter', `label=redis-topology-lab.name=${name}`]))
+      .split('\n')
+      .filter(Boolean),
+  );
+
+describeRows<[Release]>([forRelease(['1.3.0']), ['1.4.0']])('of %s', (release) => {
+  const make = (wanted: Wanted) => makeWith(release, wanted);
+
+  test('an exercise goes on at the same step, and keeps its transcript', { tags: ['release'] }, async () => {
+    const exerciseSpec = await newSpec();
+    const { progress, transcript = [] } = await make({ specs: [], exerciseSpec });
+    const topology = await readTopology(app, exerciseSpec.name);
+    expect([progress, topology.exercise]).toEqual(Array(2).fill({ shape: 'replication', done: 1 }));
+    expect(transcript).not.toEqual([]);
+    await doExerciseStep(app, topology, work());
+    expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
+    const entries = await transcriptOf(fixture.monitor, topology.id).ofExercise();
+    expect(entries).toEqual(expect.arrayContaining([...transcript]));
+    expect(entries.length).toBeGreaterThan(transcript.length);
+  });
+
+  /** Has the release leave a topology to the next run, and makes the same request today. */
+  async function runAfter(agoMs: number): Promise<{ offered: string; taken: string }> {
+    const options = { image: 'redis:8.0', replicas: 0, extraConfig: [`slowlog-max-len ${randomInt(1e9)}`] };
+    const [offered = ''] = (await make({ specs: [], offers: [{ options, agoMs }] })).offered;
+    removeLater(offered);
+    expect(partsOf(offered)).not.toEqual([]);
+    const redis = await startTopology({ ...options, reuse: true });
+    removeLater(redis.name);
+    await redis.remove();
+    return { offered, taken: redis.name };
+  }
+
+  test('an unused topology stays whole while it is on offer, whether or not a run takes it', {
+    tags: ['release'],
+  }, async () => {
+    const { offered } = await runAfter(0);
+    await succeed('verify', offered);
+    await succeed('down', offered);
+    expect(partsOf(offered)).toEqual([]);
+  });
+
+  test('an unused topology whose time is up is removed by the next run', async () => {
+    const { offered, taken } = await runAfter(2 * 3_600_000);
+    expect(taken).not.toBe(offered);
+    expect(partsOf(offered)).toEqual([]);
+  });
+
+  test('the topology of a run that died is removed by the next run', { tags: ['release'] }, async () => {
+    const options = { image: 'redis:8.0', replicas: 0 };
+    const { abandoned = '' } = await make({ specs: [], abandons: options });
+    removeLater(abandoned);
+    expect(abandoned).not.toBe('');
+    const afterRun = async (): Promise<string[]> => {
+      await (await startTopology(options)).remove();
+      return partsOf(abandoned);
+    };
+    // Its lease has to lapse first.
+    await expect.poll(afterRun, { timeout: 90_000 }).toEqual([]);
+  });
+
+  test('an interrupted restore is reported, and the backup that it names settles it', {
+    tags: ['release'],
+  }, async () => {
+    const spec = await newSpec();
+    const { name } = spec;
+    await make({ specs: [spec], interruptsRestore: true });
+    // It waits for the lock of the killed process to lapse.
+    expect((await cli('status', name, '--json')).stdout).toContain('unfinished-restore');
+    const { source, backup = '' } = (await readTopology(app, name)).unfinishedRestore ?? {};
+    expect(source).toBe(name);
+    await succeed('cli', name, 'FLUSHALL');
+    await succeed('restore', name, backup, '--yes');
+    expect(await succeed('cli', name, 'GET', 'b')).toContain('value of b');
+    expect(await succeed('status', name, '--json')).not.toContain('unfinished-restore');
+  });
+
+  test('a topology of which only the volumes are left is rebuilt with its data', async () => {
+    const spec = await newSpec();
+    await make({ specs: [spec] });
+    const { id, nodes } = await readTopology(app, spec.name);
+    await succeed('stop', spec.name);
+    execFileSync('docker', ['rm', ...nodes.map((node) => containerOf(node).id)]);
+    await succeed('start', spec.name, '--wait');
+    expect(await readTopology(app, spec.name)).toMatchObject({ id, state: 'complete', spec });
+    expect(await succeed('cli', spec.name, 'GET', 'b')).toContain('value of b');
+  });
+
+  test('the report of a drill keeps what it says about programs', { tags: ['release'] }, async () => {
+    const { topologies } = await make({ specs: [await newSpec()], drills: true });
+    const [{ id = '', activity = [] } = {}] = topologies;
+    const reports = activity.flatMap(({ drill }) => drill ?? []);
+    expect(reports).toMatchObject([{ programs: [{ name: 'worker', outcome: 'back', lostWrites: 0 }] }]);
+    await fixture.monitor.relist();
+    fixture.monitor.attention('dashboard', id);
+    await expect
+      .poll(() => app.timeline.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
+      .toEqual(reports);
+  });
+});

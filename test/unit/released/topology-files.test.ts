@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest';
+import { readTopologyFile } from '../../../src/domain/topology-file';
+import saved from './topology-files-of-1.4.0.json';
+
+// 1.4.0 wrote these files, and read them as these specs. Never record them again.
+test.each(saved)(
+  'a $spec.shape file with auth $spec.auth that 1.4.0 saved means the same',
+  ({ file, spec }) => {
+    expect(readTopologyFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
+  },
+);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { whoHolds } from '../docker/port-holders';
 import { assertOnlyListener } from '../docker/ports';
-import { isLoopback } from '../domain/addresses';
+import { hostInContainer } from '../domain/addresses';
 import type { ForwardedTraffic } from '../domain/cluster-check/forwarded-traffic';
 import { environmentOf } from '../domain/connection-code/connection-info';
 import { errorMessage, existing, Failure } from '../domain/failure';
@@ -57,9 +57,9 @@ export const canForwardPort = async (app: Application, { shape }: Spec): Promise
 
 /** Whether a node's own port was left free on this machine. */
 async function leavesItsPort({ monitor }: Application, node: NodeSnapshot): Promise<boolean> {
-  const { publishedPort, ip = '' } = containerOf(node);
-  if (publishedPort === node.port) return false;
-  if (!isLoopback(ip)) return true;
+  const container = containerOf(node);
+  if (container.publishedPort === node.port) return false;
+  if (hostInContainer(node.port, container) === undefined) return true;
   // A built-in engine that release 1.4 or an earlier one has started puts every server on 127.0.0.1 too.
   const bind = await (await monitor.connectionTo(node.id)).run(['CONFIG', 'GET', 'bind']);
   return !String(bind).split(/[ ,]/).includes(LOOPBACK);

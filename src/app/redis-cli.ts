@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { type ExecStreams, execWithStreams } from '../docker/exec-streams';
-import { isLoopback } from '../domain/addresses';
+import { hostInContainer } from '../domain/addresses';
 import { USERS_FILE } from '../domain/create/acl';
 import { DATA_DIR } from '../domain/create/plan-topology';
 import { CA_CERTIFICATE } from '../domain/create/tls';
@@ -94,9 +94,8 @@ export function foundCliCommand(
  */
 export function cliCommand({ port, intended, container }: NodeSnapshot, cluster: boolean): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
-  const { ip, publishedPort = port } = container ?? {};
-  // On the built-in engine, a server that leaves its port to a forwarder listens only on its own address.
-  const host = ip !== undefined && isLoopback(ip) && publishedPort !== port ? ['-h', ip] : [];
+  const ip = hostInContainer(port, container);
+  const host = ip ? ['-h', ip] : [];
   return [
     'sh',
     '-c',

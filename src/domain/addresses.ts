@@ -48,3 +48,14 @@ const NOT_ROUTED =
 
 /** Whether traffic to an IP address may cross the internet. */
 export const isPublic = (address: string): boolean => !isLoopback(address) && !NOT_ROUTED.test(address);
+
+/**
+ * Where a program in a server's container finds it, if not at 127.0.0.1. The built-in engine shares that address with the
+ * host, where the port of a server that is published under another number may belong to a forwarder.
+ */
+export function hostInContainer(
+  port: number,
+  { ip, publishedPort = port }: Partial<Pick<ContainerFacts, 'ip' | 'publishedPort'>> = {},
+): string | undefined {
+  return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : undefined;
+}

@@ -1,7 +1,7 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Engine } from '../docker/engine';
 import { execCommands, openTunnel } from '../docker/exec';
-import { isLoopback } from '../domain/addresses';
+import { hostInContainer, isLoopback } from '../domain/addresses';
 import { getOrCreate, oncePer } from '../domain/cache';
 import type { Login } from '../domain/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../domain/snapshot';
@@ -51,12 +51,13 @@ export function serverTarget(
   const hidden = !engine.local && isLoopback(publishedOn);
   const isThere = engine.local || machine !== undefined;
   const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
+  const inContainer = hostInContainer(node.port, node.container);
   return {
     key: `${id} ${ip} ${publishedPort}`,
     name: node.name,
     published: publishedPort === undefined || hidden ? undefined : { host, port: publishedPort },
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
-    tunnel: () => openTunnel(engine, id, node.port),
+    tunnel: () => openTunnel(engine, id, node.port, inContainer ? { host: inContainer } : {}),
     networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, { host: ip }),
     limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(TUNNELS_AT_ONCE)),
     ownClient: (commands) => askOwnClient(engine, id, node.port, commands),

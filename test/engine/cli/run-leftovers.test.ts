@@ -3,17 +3,21 @@ import { applicationOn } from '../../../src/app/application';
 import { keepTopology } from '../../../src/app/keep-topology';
 import { removeLeftovers } from '../../../src/app/run-cleanup';
 import { createTemporary } from '../../../src/app/temporary-topology';
+import { TOOLS } from '../../../src/app/tools';
 import { removeContainer } from '../../../src/docker/containers';
 import { holdContainer } from '../../../src/docker/helper-container';
 import { LABEL } from '../../../src/docker/labels';
 import { writeOffer } from '../../../src/docker/reuse-offers';
 import { readPins } from '../../../src/docker/run-lease';
 import { listLeaseVolumes, listTopologyVolumes, removeVolume } from '../../../src/docker/volumes';
+import { existing } from '../../../src/domain/failure';
 import type { TemporaryState, TopologySnapshot } from '../../../src/domain/snapshot';
+import { render, type Text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { removeByLabel } from '../../../src/operations/remove-topology';
-import { cli } from '../../fixtures/command-line';
+import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
+import { Typist } from '../console/typist';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'a job', '1.4.0');
@@ -143,3 +147,37 @@ test.each([['cli', 'SET', 'mine', '1'], ['traffic', '--for', '1s'], ['start'], [
     expect(await stateOf(id)).toBeUndefined();
   },
 );
+
+test('the console keeps a topology at the first write, and a tool says so in its result', {
+  tags: ['release'],
+}, async () => {
+  const notices: string[] = [];
+  const told = { ...app, notify: (what: Text) => void notices.push(render(what)) };
+  const leftover = async (): Promise<TopologySnapshot> => {
+    const topology = await fixture.create(await single());
+    await offer(topology);
+    expect(await stateOf(topology.id)).toBe('reusable');
+    return topology;
+  };
+  const typed = await leftover();
+  const { session } = new Typist(told, typed.id);
+  onTestFinished(() => session.close());
+  await session.run(existing(typed.nodes[0]).id, 'GET mine');
+  expect([await stateOf(typed.id), notices]).toEqual(['reusable', []]);
+  await session.run(existing(typed.nodes[0]).id, 'SET mine 1');
+  expect([await stateOf(typed.id), notices]).toEqual([undefined, [expect.stringContaining('permanent')]]);
+
+  const input = { topology: (await leftover()).name, maxmemoryMb: 64 };
+  await TOOLS.apply.confirm?.(told, input);
+  const result = await TOOLS.apply.act(told, input, work(), async () => 'leave');
+  expect(result).toContain(`${input.topology} is now a permanent topology`);
+});
+
+test('a node that cannot start names the topology that has its port', { tags: ['release'] }, async () => {
+  const stopped = await fixture.create(await single());
+  await succeed('stop', stopped.name);
+  const firstPort = existing(stopped.spec).firstPort;
+  const holder = await fixture.create({ ...(await single()), firstPort });
+  const { stderr } = await cli('start', stopped.name);
+  expect(stderr).toContain(`Port ${firstPort} belongs to the topology ${holder.name}.`);
+});

@@ -117,7 +117,7 @@ test.for(['0', '1'])(
   { tags: ['release'] },
   async (replicas) => {
     const { stdout, stderr } = await check(fromNetwork('MGET a b'), ['--replicas', replicas]);
-    expect(stdout, stderr).toMatch(/MGET a b .*did not use the port in REDIS_URL/s);
+    expect(stdout, stderr).toContain('MGET a b  (1×)');
   },
 );
 

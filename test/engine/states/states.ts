@@ -19,7 +19,7 @@ export interface State {
   readonly reason?: RegExp;
   /** What a refusal advises if no command can help. */
   readonly advice?: RegExp;
-  /** Whether a run has left it. Any operation then makes it an ordinary topology. */
+  /** Whether a run has left it. Any change then makes it an ordinary topology. */
   readonly isTemporary?: true;
   reach(stage: Stage, shape: Shape): Promise<Subject>;
 }

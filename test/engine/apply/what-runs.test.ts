@@ -169,21 +169,20 @@ testRows<[Shape, Partial<Spec>]>([
   LONG,
 );
 
-test(
-  'after an interrupted change, a failover to a replica that has rejected a write is a loss',
-  async () => {
-    await fixture.begin('replication', 'valkey/valkey:8.1', { replicas: 1 });
-    const canceling = work((step, cancel) => step.startsWith('Comparing') && cancel());
-    await fixture.run(fixture.master(fixture.id), 'SET', 'order', 'new');
-    await expect(fixture.apply(only({ image: 'redis:8.0' }), canceling)).rejects.toThrow(Cancelled);
-    for (const command of [...CONDITIONAL, ['WAIT', '1', '2000']])
-      await fixture.run(fixture.master(fixture.id), ...command);
-    await expect(runFailover(fixture.monitor, fixture.id, undefined, work())).rejects.toThrow(
-      /would lose those writes.*"order"/,
-    );
-  },
-  LONG,
-);
+test('after an interrupted change, a failover to a replica that has rejected a write is a loss', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'valkey/valkey:8.1', { replicas: 1 });
+  const canceling = work((step, cancel) => step.startsWith('Comparing') && cancel());
+  await fixture.run(fixture.master(fixture.id), 'SET', 'order', 'new');
+  await expect(fixture.apply(only({ image: 'redis:8.0' }), canceling)).rejects.toThrow(Cancelled);
+  for (const command of [...CONDITIONAL, ['WAIT', '1', '2000']])
+    await fixture.run(fixture.master(fixture.id), ...command);
+  await expect(runFailover(fixture.monitor, fixture.id, undefined, work())).rejects.toThrow(
+    /would lose those writes.*"order"/,
+  );
+});
 
 test('a replica that differs after its restart copies its master anew before it takes over', {
   tags: ['release'],

@@ -29,37 +29,36 @@ async function stopAndStart(): Promise<void> {
 const keyCounts = (): Promise<unknown[]> =>
   Promise.all(fixture.dataNodes.map((node) => fixture.run(node, 'DBSIZE')));
 
-test(
-  'what was set by hand on the master survives a rolling restart, and planning saves none of it',
-  async () => {
-    await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
-    const master = fixture.master(fixture.id);
-    await fixture.run(master, 'CONFIG', 'SET', 'notify-keyspace-events', 'Ex', 'maxmemory', '100mb');
-    await fixture.run(master, 'ACL', 'SETUSER', 'shop', 'on', '>secret', '~*', '+get');
-    for (const node of fixture.dataNodes)
-      if (!isMaster(node)) await fixture.run(node, 'CONFIG', 'SET', 'timeout', '77');
-    const files = async (): Promise<string[]> => {
-      const engine = await fixture.engine();
-      return Promise.all(
-        fixture.dataNodes.map(async ({ container }) =>
-          String(await readFile(engine, container?.id ?? '', '/data/redis.conf')),
-        ),
-      );
-    };
-    const before = await files();
-    const plan = said((await fixture.propose(RESTART)).remarks);
-    expect(plan).toContain('replicas: maxmemory, notify-keyspace-events, user shop.');
-    expect(plan).toMatch(/differs from .* in: timeout\./);
-    expect(plan).toContain('BGSAVE');
-    expect(await files()).toEqual(before);
-    expect(await fixture.setting('notify-keyspace-events')).toEqual(['xE', '']);
-    await fixture.apply(RESTART);
-    expect(await fixture.setting('notify-keyspace-events')).toEqual(['xE', 'xE']);
-    expect(await fixture.setting('timeout')).toEqual(['0', '77']);
-    expect(await fixture.run(fixture.master(fixture.id), 'ACL', 'USERS')).toContain('shop');
-  },
-  LONG,
-);
+test('what was set by hand on the master survives a rolling restart, and planning saves none of it', {
+  tags: ['release'],
+  timeout: LONG,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', { replicas: 1 });
+  const master = fixture.master(fixture.id);
+  await fixture.run(master, 'CONFIG', 'SET', 'notify-keyspace-events', 'Ex', 'maxmemory', '100mb');
+  await fixture.run(master, 'ACL', 'SETUSER', 'shop', 'on', '>secret', '~*', '+get');
+  for (const node of fixture.dataNodes)
+    if (!isMaster(node)) await fixture.run(node, 'CONFIG', 'SET', 'timeout', '77');
+  const files = async (): Promise<string[]> => {
+    const engine = await fixture.engine();
+    return Promise.all(
+      fixture.dataNodes.map(async ({ container }) =>
+        String(await readFile(engine, container?.id ?? '', '/data/redis.conf')),
+      ),
+    );
+  };
+  const before = await files();
+  const plan = said((await fixture.propose(RESTART)).remarks);
+  expect(plan).toContain('replicas: maxmemory, notify-keyspace-events, user shop.');
+  expect(plan).toMatch(/differs from .* in: timeout\./);
+  expect(plan).toContain('BGSAVE');
+  expect(await files()).toEqual(before);
+  expect(await fixture.setting('notify-keyspace-events')).toEqual(['xE', '']);
+  await fixture.apply(RESTART);
+  expect(await fixture.setting('notify-keyspace-events')).toEqual(['xE', 'xE']);
+  expect(await fixture.setting('timeout')).toEqual(['0', '77']);
+  expect(await fixture.run(fixture.master(fixture.id), 'ACL', 'USERS')).toContain('shop');
+});
 
 test('a copy gets the settings and users that were set by hand, and names the rest', {
   tags: ['release'],

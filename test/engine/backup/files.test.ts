@@ -64,7 +64,9 @@ async function refusal(path: string, t: TopologySnapshot): Promise<string> {
   return said;
 }
 
-test('data travels as files from Redis to a Valkey cluster, and from its shards to a Sentinel topology', async () => {
+test('data travels as files from Redis to a Valkey cluster, and from its shards to a Sentinel topology', {
+  tags: ['release'],
+}, async () => {
   await fill(single, 1);
   const wanted = await contentsOf(single);
   const said = await importData(app, [join(await exported(single), 'dump.rdb')], cluster, work());

@@ -45,7 +45,9 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
   },
 );
 
-test('a cluster is backed up while a master still holds the keys of slots that it has given away', async () => {
+test('a cluster is backed up while a master still holds the keys of slots that it has given away', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 }));
   const [source, target] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
   // The keys with this tag are in slot 3300.

@@ -36,7 +36,10 @@ test('Redis 6.2, which does not know PEXPIRETIME, has its data after a restore',
   expect(left).toBeLessThanOrEqual(600_000);
 });
 
-test('a search index finds its documents after a restore', async () => {
+test('a search index finds its documents after a restore', {
+  tags: ['release'],
+  timeout: 120_000,
+}, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const master = headOf(t);
   await fixture.run(master, 'FT.CREATE', 'index', 'SCHEMA', 'word', 'TEXT');
@@ -47,4 +50,4 @@ test('a search index finds its documents after a restore', async () => {
     await fixture.run(master, 'FT.SEARCH', 'index', 'hello', 'NOCONTENT', 'LIMIT', '0', '99'),
   ).toHaveLength(21);
   expect(await keys(master)).toHaveLength(20);
-}, 120_000);
+});

@@ -144,7 +144,10 @@ async function withSlotToReverse() {
   return { id: t.id, from, to, isWaiting };
 }
 
-test('an undo that is interrupted while it waits can be finished', async () => {
+test('an undo that is interrupted while it waits can be finished', {
+  tags: ['release'],
+  timeout: 90_000,
+}, async () => {
   const { id, to, isWaiting } = await withSlotToReverse();
   const proveLock = async () => {
     if (await isWaiting()) throw new LockLost(text('Another window has taken over'));
@@ -156,7 +159,7 @@ test('an undo that is interrupted while it waits can be finished', async () => {
   await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
   await finishMigration(fixture.monitor, new Migrations(), id, work());
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
-}, 90_000);
+});
 
 testRows<['from' | 'to']>([['from'], forRelease(['to'])])(
   'an undo loses no key when a master freezes while it waits (%s)',

@@ -100,7 +100,10 @@ onEveryServer('redis:8.0', (image) => {
     120_000,
   );
 
-  test('keys that another window has moved since are not deleted when the first one finishes the migration', async () => {
+  test('keys that another window has moved since are not deleted when the first one finishes the migration', {
+    tags: ['release'],
+    timeout: 120_000,
+  }, async () => {
     const t = await create('cluster', image, PATIENT);
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
@@ -126,7 +129,7 @@ onEveryServer('redis:8.0', (image) => {
     await connection.run(['MIGRATE', ...way, 'KEYS', ...left], 20_000);
     await finishMigration(fixture.monitor, migrations, t.id, work());
     expect(await fixture.run(to, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot))).toBe(50_000);
-  }, 120_000);
+  });
 
   test('no copy of a key is deleted once another window may have taken over the migration', async () => {
     const t = await create('cluster', image, PATIENT);

@@ -149,7 +149,9 @@ test('cluster: handed there and back and there again at once', { tags: ['release
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('replication: a server that can only refuse writes loses none either, and takes them again', async () => {
+test('replication: a server that can only refuse writes loses none either, and takes them again', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:7.0'));
   const plan = planFailover(fixture.get(t.id));
   if (plan.kind !== 'failover') throw new Error('a plan');
@@ -278,7 +280,9 @@ test('sentinel: the master is dead and nobody has noticed; a replica is promoted
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('replication: a replica that was stopped meanwhile comes back as one of the new master', async () => {
+test('replication: a replica that was stopped meanwhile comes back as one of the new master', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const [chosen, other] = topologyStructure(t).shards[0]?.replicas ?? [];
   if (!chosen || !other) throw new Error('two replicas');

@@ -69,7 +69,9 @@ test('a killed import is reported at once, and its copy and leases go with the t
   expect(JSON.stringify(await listAllLeaseVolumes(engine))).not.toContain(id);
 });
 
-test('a restore on another machine is no finding while its lease is renewed', async () => {
+test('a restore on another machine is no finding while its lease is renewed', {
+  tags: ['release'],
+}, async () => {
   const [topology, engine] = [await single(), await fixture.engine()];
   const creator = `${topology.id}-work-0123abcd`;
   const lease = await takeLease(engine, creator, 'work');

@@ -100,7 +100,9 @@ test('a released version is refused before and after the containers were replace
   for (const id of ids) expect(await listLeaseVolumes(await hand.monitor.connect(), id)).toEqual([]);
 });
 
-test('a repair stops before its next step if a released version has locked the new containers first', async () => {
+test('a repair stops before its next step if a released version has locked the new containers first', {
+  tags: ['release'],
+}, async () => {
   await repairing(async (operation) => {
     await replace(operation);
     const lease = await lockAsReleased();

@@ -117,7 +117,9 @@ testRows<[string]>([forRelease(['goes on']), forRelease(['is canceled'])])(
   90_000,
 );
 
-test('a source that resumed writes too soon while we stood still ourselves fails the move', async () => {
+test('a source that resumed writes too soon while we stood still ourselves fails the move', {
+  tags: ['release'],
+}, async () => {
   const { t, from, to, move } = await withOneSlot('valkey/valkey:9.1', { replicasPerMaster: 0 });
   await fixture.run(from, 'CONFIG', 'SET', 'cluster-manual-failover-timeout', '1000');
   await debug(fixture, t, to, ['SLOTMIGRATION', 'PREVENT-FAILOVER', '1']);

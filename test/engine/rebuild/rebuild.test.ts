@@ -183,7 +183,9 @@ testRows<['none' | 'rdb']>([['none'], forRelease(['rdb'])])(
   },
 );
 
-test('a master that was replaced while it had no container comes back as a replica', async () => {
+test('a master that was replaced while it had no container comes back as a replica', {
+  tags: ['release'],
+}, async () => {
   const t = await create('replication', { replicas: 1 });
   const [old, heir] = [fixture.master(t.id), node(t, (n) => n.intended === 'replica')];
   await kill(old);
@@ -221,7 +223,9 @@ test('without persistence, keys that were deleted do not come back', async () =>
   expect(fixture.get(t.id).nodes).toHaveLength(2);
 });
 
-test('a topology that lost its first node with its volume is still complete', async () => {
+test('a topology that lost its first node with its volume is still complete', {
+  tags: ['release'],
+}, async () => {
   const t = await create('replication', { replicas: 1 });
   const first = fixture.master(t.id);
   await runFailover(fixture.monitor, t.id, first.id, work());

@@ -48,7 +48,9 @@ onServers('redis:8.0', (image) => {
     expect(await fixture.leftovers(t.id)).toEqual([]);
   });
 
-  test('replication: a replica is added, then sentinels, which make it a Sentinel topology; then a fourth', async () => {
+  test('replication: a replica is added, then sentinels, which make it a Sentinel topology; then a fourth', {
+    tags: ['release'],
+  }, async () => {
     const t = await fixture.create(await fixture.spec('replication', image, { auth: 'password' }), {
       password: 'p w"1',
     });

@@ -76,7 +76,9 @@ test('an addition that fails because the master has died keeps the copy of its d
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-test('what another window has added completely is not removed as unfinished', async () => {
+test('what another window has added completely is not removed as unfinished', {
+  tags: ['release'],
+}, async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const of = node(t, (n) => observedRole(n) === 'master').id;
   await addNodes(

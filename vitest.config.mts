@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestUserConfig } from 'vitest/config';
-import { CORES, PROJECT_FILES, type Project, WORKERS } from './scripts/test/projects.ts';
+import { CORES, PROJECT_FILES, type Project, WORKERS } from './scripts/test/projects.mts';
 
 /** Modules are loaded once for all files, not anew for each, which would take as long as the short tests themselves. */
 const together = { isolate: false };

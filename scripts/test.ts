@@ -13,7 +13,7 @@ import { longTestsOf } from './test/features';
 import { History } from './test/history';
 import { failOnOmissions } from './test/omissions';
 import { type Job, planJobs, withLongTests } from './test/plan';
-import { WORKERS } from './test/projects';
+import { WORKERS } from './test/projects.mjs';
 import { Setup } from './test/setup';
 import { shardOf } from './test/shards';
 import { counts, type Outcome, summary } from './test/summary';

@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { projectDir } from '../../test/lab/paths';
 import type { FailedByTier } from './history';
-import { PROJECT_FILES } from './projects';
+import { PROJECT_FILES } from './projects.mjs';
 import { TIERS, type Tier } from './tier';
 import type { EngineName, TierOptions } from './tier-run';
 

@@ -1,4 +1,4 @@
-import type { Project } from './projects';
+import type { Project } from './projects.mjs';
 import type { TestSet, TierOptions } from './tier-run';
 
 /** Selects tests by their tags, which vitest.config.mts explains. */

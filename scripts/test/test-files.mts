@@ -1,5 +1,5 @@
 import type { TestSpecification, Vitest } from 'vitest/node';
-import type { Project } from './projects';
+import type { Project } from './projects.mjs';
 import { type Selection, wantsCoreTag } from './selection';
 import type { TierOptions } from './tier-run';
 

@@ -1,7 +1,7 @@
 // The process in which a tier's tests run; tier-process.ts starts it.
 import { messageOf } from '../../test/lab/say';
 import { isUnavailable } from '../../test/lab/unavailable';
-import type { Project } from './projects';
+import type { Project } from './projects.mjs';
 import { NO_TESTS, type TierMessage, type TierOptions, type TierResult } from './tier-run';
 
 const [tier = '', json = ''] = process.argv.slice(2);

@@ -1,6 +1,6 @@
 import { projectDir } from '../../test/lab/paths';
 import { tryRun } from '../../test/lab/run';
-import type { Project } from './projects';
+import type { Project } from './projects.mjs';
 import type { Need } from './setup';
 import { runInProcess, type TierContext } from './tier-process';
 import { type EngineName, NO_TESTS, type TestSet, type TierResult } from './tier-run';

@@ -13,7 +13,7 @@ import { isBuiltIn } from '../../test/lab/built-in-engine';
 import { projectDir } from '../../test/lab/paths';
 import { logFileOf } from '../../test/lab/test-log';
 import { isUnavailable } from '../../test/lab/unavailable';
-import { type Project, workersFor } from './projects';
+import { type Project, workersFor } from './projects.mjs';
 import { and, not, selectionFor } from './selection';
 import { recordedSeconds } from './shards';
 import { filesToRun } from './test-files.mjs';

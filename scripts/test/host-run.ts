@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { runHostSuites } from '../../test/lab/editor/host';
 import type { EditorVersion } from '../../test/lab/editor/install';
+import { beginLog, logFileOf } from '../../test/lab/log-files';
 import { hostTests } from '../../test/lab/paths';
-import { beginLog, logFileOf } from '../../test/lab/test-log';
 import {
   NO_TESTS,
   type TestFailure,

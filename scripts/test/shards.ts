@@ -1,3 +1,4 @@
+import { median } from '../../test/lab/median';
 import { filesOf, type Job } from './plan';
 import type { TestSet } from './tier-run';
 import core from './times/core.json';
@@ -49,8 +50,8 @@ export function secondsOf({ tier, set }: Job, file?: string): number {
       );
       if (file === undefined) return whole;
       if (files.length === 0) return DEFAULT_SECONDS;
-      // Most files without a time have no test in this set.
-      const own = times[`${tier.id} ${file}`] ?? 0;
+      // A file without a time is new, or has no test in this set. Counting it as a typical one is the smaller mistake.
+      const own = times[`${tier.id} ${file}`] ?? median(files);
       return (own / (sum(files) || 1)) * whole;
     }),
   );

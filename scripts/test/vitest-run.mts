@@ -10,8 +10,8 @@ import {
   type TestSuite,
 } from 'vitest/node';
 import { isBuiltIn } from '../../test/lab/built-in-engine';
+import { logFileOf } from '../../test/lab/log-files';
 import { projectDir } from '../../test/lab/paths';
-import { logFileOf } from '../../test/lab/test-log';
 import { isUnavailable } from '../../test/lab/unavailable';
 import { type Project, workersFor } from './projects.mjs';
 import { and, not, selectionFor } from './selection';
@@ -40,9 +40,11 @@ class Progress implements Reporter {
 
   onTestCaseResult(test: TestCase): void {
     if (unavailable(test)) return;
-    for (const { message, diff = '', stacks = [] } of test.result().errors ?? []) {
+    for (const { message, cause, diff = '', stacks = [] } of test.result().errors ?? []) {
       const line = stacks.find(({ file }) => file === test.module.moduleId)?.line ?? 1;
-      const details = [message, ...diff.split('\n', 30)].join('\n').trimEnd();
+      const details = [message, ...(cause ? [`Caused by: ${cause.message}`] : []), ...diff.split('\n', 30)]
+        .join('\n')
+        .trimEnd();
       this.send({
         kind: 'failure',
         text: `${test.module.relativeModuleId}:${line} > ${test.fullName}\n${details}`,
@@ -54,7 +56,10 @@ class Progress implements Reporter {
     for (const message of errorsOutsideTests(file))
       this.send({ kind: 'failure', text: `${file.relativeModuleId}\n${message}` });
     const log = logFileOf(file.project.name, file.relativeModuleId);
-    if (file.ok()) rmSync(log, { force: true });
+    const hasFailed =
+      errorsOutsideTests(file).length > 0 ||
+      file.children.allTests('failed').some((test) => !unavailable(test));
+    if (!hasFailed) rmSync(log, { force: true });
     else if (existsSync(log))
       this.send({ kind: 'note', text: `the product's log is in ${relative(projectDir, log)}` });
     this.send({ kind: 'progress', done: ++this.#done, files: this.files });

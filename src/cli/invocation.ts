@@ -1,8 +1,10 @@
 import { constants } from 'node:os';
 import type { Command } from 'commander';
 import type { Application } from '../app/application';
+import { withLogFile } from '../app/log-file';
 import type { Activity } from '../domain/conditions';
 import { Cancelled, Failure } from '../domain/failure';
+import { silentLog } from '../domain/log';
 import type { OperationContext } from '../domain/operation-context';
 import type { Login } from '../domain/secrets';
 import { type Text, text } from '../domain/text';
@@ -111,8 +113,10 @@ export async function perform(
   const deadlineAt = deadline && Date.now() + timeout;
   const signal = deadline ? AbortSignal.any([interrupted.signal, deadline]) : interrupted.signal;
   let lastStep: Text | undefined;
+  const logFile = withLogFile(silentLog);
   const step = (what: Text): void => {
     lastStep = what;
+    logFile.debug(`step: ${say(what)}`);
     out.step(what);
   };
   try {

@@ -1,8 +1,9 @@
 // Runs before each file of tests on real servers. The runner deletes the logs of the files that pass.
 import { relative } from 'node:path';
 import { beforeEach, expect, inject } from 'vitest';
+import { beginLog, logFileOf } from './log-files';
 import { projectDir } from './paths';
-import { beginLog, logFileOf, testLog } from './test-log';
+import { testLog } from './test-log';
 
 declare module 'vitest' {
   interface ProvidedContext {

@@ -10,7 +10,7 @@ import type { Login } from '../domain/secrets';
 import { type Text, text } from '../domain/text';
 import { setScaleFromEnvironment } from '../time-limits';
 import { activityOf } from './activities';
-import { createApplication } from './application';
+import { createApplication, version } from './application';
 import { MAX_TIMER_MS } from './options';
 import { Output, say } from './output';
 import { type PasswordOptions, readLogin } from './password';
@@ -113,7 +113,9 @@ export async function perform(
   const deadlineAt = deadline && Date.now() + timeout;
   const signal = deadline ? AbortSignal.any([interrupted.signal, deadline]) : interrupted.signal;
   let lastStep: Text | undefined;
-  const logFile = withLogFile(silentLog);
+  // Its warning about a file that cannot be written must show without --verbose.
+  const logFile = withLogFile({ ...silentLog, warn: (message) => out.note(message) });
+  logFile.debug(`version ${version}`);
   const step = (what: Text): void => {
     lastStep = what;
     logFile.debug(`step: ${say(what)}`);

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { withLogFile } from '../../../src/app/log-file';
 import { silentLog } from '../../../src/domain/log';
+import { projectDir } from '../../lab/paths';
+import { tryRun } from '../../lab/run';
 
 const folder = mkdtempSync(join(tmpdir(), 'log-file-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -22,4 +24,11 @@ test('a log file that cannot be written is reported once, and the log goes on', 
   log.warn('first');
   log.warn('second');
   expect(said).toEqual(['first', expect.stringMatching(/TOPOLOGY_LAB_LOG_FILE .*ENOENT/), 'second']);
+});
+
+test('the command line says so without --verbose', async () => {
+  const env = { ...process.env, TOPOLOGY_LAB_LOG_FILE: folder };
+  const args = ['dist/command-line.js', 'ls', '--engine', `unix://${join(folder, 'no-engine.sock')}`];
+  const { stderr } = await tryRun(process.execPath, args, { cwd: projectDir, env, timeoutMs: 30_000 });
+  expect(stderr.match(/TOPOLOGY_LAB_LOG_FILE names a file that cannot be written/g)).toHaveLength(1);
 });

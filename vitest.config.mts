@@ -44,7 +44,7 @@ export default defineConfig({
     projects: [
       {
         // A few wait for seconds by design, which Vitest's own 5 s leave no room for on a busy machine.
-        ...project('unit', { ...together, testTimeout: 60_000, maxWorkers: CORES }),
+        ...project('unit', { ...together, testTimeout: 60_000, maxWorkers: WORKERS }),
         resolve: {
           alias: { vscode: fileURLToPath(new URL('test/fixtures/offline/fake-vscode.ts', import.meta.url)) },
         },

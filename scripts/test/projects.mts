@@ -26,7 +26,7 @@ const MOST_CORES = 7;
 
 export const CORES = Math.min(availableParallelism(), MOST_CORES);
 
-/** Tests on servers mostly wait, so one more worker than cores is still no overload. */
+/** Tests often wait, so one more worker than cores is still no overload. */
 export const WORKERS = CORES + 1;
 
 /** How many test files may run at once, this one included. */

@@ -31,7 +31,7 @@ describe("a node's log", function () {
     await commands.executeCommand('workbench.action.closePanel');
   });
 
-  it('is followed, over a restart too', async () => {
+  it('is followed, over a restart too @long', async () => {
     const node = api.monitor.store.get(id)?.nodes.find((one) => one.intended === 'replica');
     assert.ok(node);
     const says = (what: string, times = 1) =>

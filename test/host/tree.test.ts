@@ -65,7 +65,7 @@ describe('the tree', function () {
     }
   });
 
-  it('keeps ids through stop and start, and changes the state at once', async () => {
+  it('keeps ids through stop and start, and changes the state at once @long', async () => {
     const before = outline();
     const node = replica();
     await commands.executeCommand('redisTopologyLab.stop', node);

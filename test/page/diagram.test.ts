@@ -189,7 +189,9 @@ test('up to a dozen shards show every node with its offset, in several rows if n
   await o.close();
 });
 
-test('a hundred nodes are a tile for each shard, and the rail shows the nodes of the one that is chosen', async () => {
+test('a hundred nodes are a tile for each shard, and the rail shows the nodes of the one that is chosen', {
+  tags: ['long'],
+}, async () => {
   const o = await open();
   const snapshot = hundredNodes();
   await o.show(snapshot, {}, { history: fiveMinutes(snapshot) });

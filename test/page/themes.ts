@@ -6,7 +6,7 @@ export type Theme = (typeof THEMES)[number];
 
 /** Every theme with its tags. Some run only in `npm run test:release`, as they differ only in colors. */
 export const taggedThemes: readonly (readonly [theme: Theme, options: { tags: string[] }])[] = THEMES.map(
-  (theme) => [theme, { tags: theme === 'dark' ? [] : ['release'] }],
+  (theme) => [theme, { tags: theme === 'dark' ? ['long'] : ['release'] }],
 );
 
 /**

@@ -43,7 +43,7 @@ test('with --strict, what did not run fails, unless it is for another system or 
   expect(readArguments([]).mayLack).toBeUndefined();
 });
 
-describe.each(TEST_SETS)('the shards of the set %s', (set) => {
+describe.each(TEST_SETS)('the shards of the set %s', { tags: ['long'] }, (set) => {
   const jobs = plan(`--set ${set}`);
   const shards = (count: number): Job[][] =>
     Array.from({ length: count }, (_, i) => shardOf(jobs, { index: i + 1, count }));

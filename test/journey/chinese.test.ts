@@ -62,6 +62,8 @@ journey(
     assertChinese('the document', headings.join(' | '));
     await picture('inspect');
 
+    // A list that closes gives the focus back. A webview takes it with a delay, and would close the next palette.
+    await workbench.page.locator('.part.sidebar .monaco-list').first().focus();
     await workbench.runCommand('Redis 拓扑: Docker 上下文与引擎…');
     await workbench.quickInput.row('使用 Docker 上下文…').waitFor();
     await picture('group');

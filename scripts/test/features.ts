@@ -79,6 +79,9 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
 /** Files outside the source that have tests of their own. */
 const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^webview-ui\//, ['test/page/']],
+  [/^src\/time-limits\.ts$/, pathsOf('lock/ cli/busy-machine create/engine-away create/routes')],
+  // Nearly all tests use these, so a few folders that use most of them stand for the rest.
+  [/^test\/fixtures\/(?!offline\/)/, pathsOf('create/ data-safety/ repair/ backup/')],
   [/^(package(-lock)?\.json|scripts\/(build|package))/, pathsOf('cli/package')],
   [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/runner/', ...pathsOf('runner/')]],
 ];

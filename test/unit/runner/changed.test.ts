@@ -28,6 +28,8 @@ test.each([
   ['src/ui/commands/backup.ts', 'test/engine/backup/'],
   ['src/docker/lease.ts', 'test/engine/lock/'],
   ['src/operations/failover/promote.ts', 'test/engine/data-safety/'],
+  ['src/time-limits.ts', 'test/engine/lock/'],
+  ['test/fixtures/fixture.ts', 'test/engine/create/'],
   ['webview-ui/rail/rail.ts', 'test/page/'],
   ['test/engine/repair/mend.ts', 'test/engine/repair/'],
   ['test/journey/tls.test.ts', 'test/journey/tls.test.ts'],

@@ -19,6 +19,8 @@ const publicFields = ({
   isAmbiguous: _isAmbiguous,
   stillRunning: _stillRunning,
   stuckSubscriptions: _stuck,
+  waited: _waited,
+  behavior: _behavior,
   ...fields
 }: ProgramImpact) => fields;
 

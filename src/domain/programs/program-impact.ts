@@ -5,6 +5,7 @@ import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
 import type { ConnectedProgram, ProgramIdentity } from './program-log';
+import { type ClientBehavior, isWaitedWork, type WaitedWork } from './work-report';
 
 /** How a program that did not come back ended. */
 type Ending =
@@ -69,7 +70,9 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly missingConnections?: number | undefined;
   /** How many fewer of its connections were seen to wait for data. */
   readonly missingConsumers?: number | undefined;
-  /** Set if samples showed a subscription that hangs: whether its commands do too. */
+  readonly waited?: readonly WaitedWork[] | undefined;
+  readonly behavior?: ClientBehavior | undefined;
+  /** What reports of version 1.4 have instead of `waited`, if a subscription hung: whether its commands did too. */
   readonly stuckSubscriptions?: 'only' | 'also' | undefined;
   /** An error that a node still returned in the end, to this program or to another one. */
   readonly suspectedError?: string | undefined;
@@ -365,6 +368,8 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
   isAbsentOr('string', v.stillRunning) &&
   isAbsentOr('string', v.suspectedError) &&
   isAbsentOr('string', v.stuckSubscriptions) &&
+  isAbsentOrList(v.waited, isWaitedWork) &&
+  (v.behavior === undefined || isRecord(v.behavior)) &&
   isAbsentOr('string', v.via) &&
   isAbsentOr('boolean', v.unreadable) &&
   isAbsentOr('string', v.command) &&

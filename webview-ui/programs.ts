@@ -1,4 +1,5 @@
 import { type Advice, programAdvice } from '../src/domain/programs/program-advice';
+import type { ConnectedProgram } from '../src/domain/programs/program-identity';
 import {
   identityFacts,
   NO_PROGRAMS,
@@ -9,7 +10,6 @@ import {
   programVerdict,
   wasObserved,
 } from '../src/domain/programs/program-impact';
-import type { ConnectedProgram } from '../src/domain/programs/program-log';
 import { programsOutcome } from '../src/domain/programs/programs-outcome';
 import type { Shape } from '../src/domain/spec';
 import { joinTexts, type Text } from '../src/domain/text';

@@ -2,7 +2,7 @@ import type { RunningDrill } from '../src/domain/drill/running-drill';
 import type { FailoverCondition } from '../src/domain/findings/failover-outlook';
 import type { Finding } from '../src/domain/findings/rule';
 import type { OutagePeriod } from '../src/domain/history/outage-log';
-import type { ConnectedProgram } from '../src/domain/programs/program-log';
+import type { ConnectedProgram } from '../src/domain/programs/program-identity';
 import type { NodeSnapshot, TopologySnapshot } from '../src/domain/snapshot';
 import type { Text } from '../src/domain/text';
 import type { MigrationStatus, PageUpdate, ToPage, UpdatedNode } from '../src/protocol';

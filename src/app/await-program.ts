@@ -1,8 +1,8 @@
 import { type DrillDeadline, steadyWaitEnd } from '../domain/drill/deadline';
 import type { OperationContext } from '../domain/operation-context';
 import { mayBeSameProgram } from '../domain/programs/mixed-versions';
+import { type ConnectedProgram, type ProgramIdentity, programKey } from '../domain/programs/program-identity';
 import { wasObserved } from '../domain/programs/program-impact';
-import { type ConnectedProgram, type ProgramIdentity, programKey } from '../domain/programs/program-log';
 import type { ProgramTraffic } from '../domain/programs/program-traffic';
 import type { TrafficLog } from '../domain/programs/traffic-log';
 import type { TopologySnapshot } from '../domain/snapshot';

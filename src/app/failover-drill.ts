@@ -6,6 +6,7 @@ import type { OperationContext } from '../domain/operation-context';
 import type { ProgramsReport } from '../domain/programs/program-impact';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
+import { DrillPrograms } from '../operations/drill/drill-programs';
 import { type DrilledEndpoint, EndpointPrograms } from '../operations/drill/endpoint-programs';
 import { NotYet, waitUntil } from '../operations/wait';
 import type { Application } from './application';
@@ -30,7 +31,11 @@ export async function drillFailover(
   const victim = nodeRef(existing(topology.nodes.find(({ name }) => name === traffic.master)));
   assertPossible(topology, 'failOver');
   const keepClients = (through.oldConnections ?? through.endpoint.oldConnections) === 'keep';
-  const watch = new EndpointPrograms(through, { victim, holdMs }, deadline);
+  const plan = { victim, holdMs };
+  const watch = new DrillPrograms(new EndpointPrograms(through, plan), plan, {
+    deadline,
+    exited: through.exited,
+  });
   try {
     await watch.seeWorking(signal);
     await watch.beforeFault();
@@ -42,9 +47,9 @@ export async function drillFailover(
       { signal, timeoutMs: FOLLOW_MS },
     );
     watch.beforeUndoing();
-    const impacts = await watch.judged(at, { signal, report: step });
+    const impacts = await watch.settled(at, { signal, report: step });
     const cause = text('Planned failover from {0} to {1}', from, to);
-    return { at, cause, shape: topology.shape, programs: impacts(lostBytes !== 0) };
+    return { at, cause, shape: topology.shape, programs: impacts([{ master: from, lost: lostBytes }]) };
   } finally {
     watch.stop();
   }

@@ -275,8 +275,18 @@ export interface ProgramResult {
   readonly lostCommands?:
     | readonly { readonly command: string; readonly certain: number; readonly possible: number }[]
     | undefined;
-  /** Only with `forward` or `endpoint`: commands and key patterns of the work that it was not seen to do again. */
+  /** The work that it was not seen to do again as before: commands, and with `forward` or `endpoint` their key patterns. */
   readonly missingWork?: readonly string[] | undefined;
+  /** Regular work that never came again, with its rate before the fault. */
+  readonly stoppedWork?: readonly { readonly work: string; readonly perSecond: number }[] | undefined;
+  /** Regular work that came again, but far less often, or gets only empty replies or errors. */
+  readonly changedWork?:
+    | readonly { readonly work: string; readonly change: 'slower' | 'empty' | 'errors' }[]
+    | undefined;
+  /** Work that was too rare to judge and did not come again, or that has finished. */
+  readonly unjudgedWork?: readonly string[] | undefined;
+  /** Writes that the old master answered on connections that the program had left. They do not count as lost. */
+  readonly abandonedWrites?: number | undefined;
   /** Errors such as READONLY and NOSCRIPT. Without `forward` or `endpoint`, they are counted for all clients together. */
   readonly refusals: readonly { readonly node: string; readonly code: string; readonly times: number }[];
   /** What to change, with a line to copy for each library that it may be using. */

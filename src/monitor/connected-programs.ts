@@ -2,7 +2,8 @@ import { deepEqual } from '../domain/deep-equal';
 import { errorMessage } from '../domain/failure';
 import { type ListedClient, parseClientList } from '../domain/parse/client-list';
 import { mayBeSameProgram } from '../domain/programs/mixed-versions';
-import { type ConnectedProgram, groupByProgram, isProgram, programKey } from '../domain/programs/program-log';
+import { type ConnectedProgram, groupByProgram, programKey } from '../domain/programs/program-identity';
+import { isProgram } from '../domain/programs/program-log';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { TopologySource } from './topology-source';
 

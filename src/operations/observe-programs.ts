@@ -2,16 +2,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { getOrCreate } from '../domain/cache';
 import { USUAL_HOLD_MS } from '../domain/drill/hold';
 import { errorMessage } from '../domain/failure';
-import { commandCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
+import { commandCounts, errorCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
 import { KNOWN_WAITING, waitingCommands } from '../domain/parse/command-flags';
 import { parseInfo } from '../domain/parse/info';
-import { programImpacts, strandedPrograms, worksSteadily } from '../domain/programs/judge-programs';
+import type { ProgramEvidence } from '../domain/programs/evidence';
+import { judge } from '../domain/programs/judge';
 import { joinAcrossVersions } from '../domain/programs/mixed-versions';
 import type { NodeSample } from '../domain/programs/node-sample';
-import { type ProgramImpact, programName, wasObserved } from '../domain/programs/program-impact';
-import { type ProgramIdentity, ProgramLog } from '../domain/programs/program-log';
+import { type ProgramIdentity, programKey } from '../domain/programs/program-identity';
+import { type ProgramImpact, programName, wasObserved, worstFirst } from '../domain/programs/program-impact';
+import { ProgramLog } from '../domain/programs/program-log';
 import { type ProgramPosition, sampledPositions } from '../domain/programs/program-positions';
-import type { Held, Period } from '../domain/programs/sampled-workloads';
+import { sampledEvidence, worksSteadily } from '../domain/programs/sampled-evidence';
+import type { Period } from '../domain/programs/sampled-workloads';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
 import { topologyStructure } from '../domain/topology';
@@ -33,10 +36,10 @@ const EVERY_MS = 250;
 const FIRST_MS = { allRespond: 3000, otherwise: 500 };
 
 /** A program that has not been served for this long may be away. ms */
-const AWAY_MS = 1000;
+export const AWAY_MS = 1000;
 
 /** Programs count as back when none has been away for this long: it takes a second to see whose errors a node counts. ms */
-const CALM_MS = 2000;
+export const CALM_MS = 2000;
 
 /** How long a node may take to answer, ms. */
 const ANSWER_MS = 1000;
@@ -80,6 +83,7 @@ async function sampleNode(
       clients: parseClientList(clients),
       commands: commandCounts(stats),
       refusals: refusalCounts(parseInfo(errors)),
+      errors: errorCounts(parseInfo(errors)),
     },
     tookMs: Number(/usec_per_call=([\d.]+)/.exec(listing)?.[1] ?? 0) / 1000,
   };
@@ -112,7 +116,7 @@ export class ProgramObserver {
   readonly #replaced: ReplacedMasters;
   /** By node id. */
   readonly #scripts = new Map<string, ScriptCallers>();
-  #held: readonly Held[] = [];
+  #fault: Pick<Period, 'failed' | 'held' | 'workAtRelease'> = {};
   #isStopped = false;
   #waiting: ReadonlySet<string> | undefined;
   /** Node ids with the time until which they are left alone (performance.now()). */
@@ -130,7 +134,9 @@ export class ProgramObserver {
     this.#throughContainers = throughContainers;
     this.#slotsMove = slotsMove;
     this.#names = names;
-    this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel');
+    this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
+      this.#shardOf(node),
+    );
     this.#replaced = new ReplacedMasters(this.#log.succession, monitor.log);
   }
 
@@ -151,8 +157,34 @@ export class ProgramObserver {
 
   /** What happened to the programs since an event (ms since 1970). */
   since(at: number, goneAfterMs?: number): ProgramImpact[] {
+    const period = { at, until: Date.now() };
+    return this.evidence(at, goneAfterMs)
+      .map((program) => judge(program, period))
+      .sort(worstFirst);
+  }
+
+  /** What the samples show since an event (ms since 1970). @param goneAfterMs as in {@link Period} */
+  evidence(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
-    return this.#impacts(period);
+    return sampledEvidence(this.#log, this.#replaced.dropped, period).filter(({ facts }) =>
+      this.#isWanted(facts),
+    );
+  }
+
+  /** Whether it is too early to tell which commands the programs send regularly. */
+  needsWatching(): boolean {
+    return this.#log.routines.needsWatching(Date.now());
+  }
+
+  /** Whether a replica has taken over from a master that a drill has broken. */
+  get hasTakenOver(): boolean {
+    return this.#replacedMasters.length > 0;
+  }
+
+  /** From now on, the regular commands are expected to come again. @param failed the masters that the fault affects */
+  faultBegins(failed: readonly string[]): void {
+    this.#fault = { failed };
+    this.#log.routines.beginFault(Date.now());
   }
 
   /**
@@ -185,7 +217,9 @@ export class ProgramObserver {
 
   /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
   positions(at = Date.now()): ProgramPosition[] {
-    return this.#wanted(sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))));
+    return sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))).filter((one) =>
+      this.#isWanted(one),
+    );
   }
 
   /** The names of the nodes that have served programs, the one that did so for longest first. */
@@ -196,25 +230,25 @@ export class ProgramObserver {
     return [...times].sort(([, a], [, b]) => b - a).map(([node]) => node);
   }
 
-  /** The programs that used a master before an event (ms since 1970), and had not moved to another node by `until`. */
-  stranded(at: number, node: string, until: number): ProgramIdentity[] {
-    return this.#wanted(
-      strandedPrograms(this.#log.records, this.#period(at), { node, until }).map(({ program }) => program),
-    );
-  }
-
-  /** To be called right before a fault is undone. @param held the masters from which programs have had time to move */
-  faultEnds(held: readonly string[]): void {
+  /**
+   * To be called right before a fault is undone.
+   * @param at when it began, ms since 1970
+   * @param wereHeld whether programs have had their time to move
+   */
+  faultEnds(at: number, wereHeld: boolean): void {
     this.#replaced.spareTrueMasters();
     const until = Date.now();
-    this.#held = held
-      .filter((node) => this.#log.succession.replacedAt(node) !== undefined)
-      .map((node) => ({ node, until }));
-  }
-
-  /** Like {@link since}, for an observation that has ended. @param lossy as in {@link Period} */
-  between(at: number, until: number, lossy: readonly string[]): ProgramImpact[] {
-    return this.#impacts({ ...this.#period(at), until, lossy });
+    const { routines } = this.#log;
+    routines.recoveredAt = Math.min(routines.recoveredAt, until);
+    if (!wereHeld) return;
+    const workAtRelease = new Map(
+      this.evidence(at).map(({ facts, work }) => [programKey(facts), work.filter(({ label }) => label)]),
+    );
+    this.#fault = {
+      ...this.#fault,
+      workAtRelease,
+      held: this.#replacedMasters.map((node) => ({ node, until })),
+    };
   }
 
   /**
@@ -222,22 +256,17 @@ export class ProgramObserver {
    * program that was served a moment ago may have been served by a master that has just become a replica, so this takes a
    * moment at least. Canceling ends the wait.
    * @param report is told who is still missing
-   * @param limitMs how long they have
-   * @param exited aborted when there is nobody to wait for any more
    * @returns what happened to the programs
    */
   async settled(
     at: number,
     signal: AbortSignal,
     report: (line: Text) => void = () => {},
-    limitMs = USUAL_HOLD_MS,
-    exited?: AbortSignal,
   ): Promise<ProgramImpact[]> {
     const begun = Date.now();
     let calmSince = begun;
     const isWorth = this.since(at).some(wasObserved);
-    const hasTime = (): boolean => Date.now() - begun < Math.max(exited?.aborted ? 0 : limitMs, CALM_MS * 2);
-    while (isWorth && hasTime() && !signal.aborted) {
+    while (isWorth && Date.now() - begun < USUAL_HOLD_MS && !signal.aborted) {
       await sleep(EVERY_MS);
       const away = this.since(at, AWAY_MS).filter(({ outcome }) => outcome === 'gone');
       const names = joinTexts(away.map(programName), ', ');
@@ -263,17 +292,20 @@ export class ProgramObserver {
     for (const scripts of this.#scripts.values()) scripts.close();
   }
 
-  #impacts(period: Period): ProgramImpact[] {
-    return this.#wanted(programImpacts(this.#log.records, this.#replaced.dropped, period));
+  get #replacedMasters(): string[] {
+    return (this.#fault.failed ?? []).filter((node) => this.#log.succession.replacedAt(node) !== undefined);
   }
 
-  #wanted<T extends ProgramIdentity>(programs: readonly T[]): T[] {
-    return programs.filter(({ name }) => this.#names?.has(name) ?? true);
+  #isWanted({ name }: ProgramIdentity): boolean {
+    return this.#names?.has(name) ?? true;
+  }
+
+  #shardOf(node: string): number {
+    return this.#slotsMove ? 0 : (this.#shards.get(node) ?? 0);
   }
 
   #period(at: number): Period {
-    const shardOf = (node: string) => (this.#slotsMove ? 0 : (this.#shards.get(node) ?? 0));
-    return { at, until: Date.now(), shardOf, held: this.#held };
+    return { at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#fault };
   }
 
   #connectionTo(id: string, target: Target): NodeConnection {

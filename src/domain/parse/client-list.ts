@@ -158,5 +158,16 @@ export function refusalCounts(info: ReadonlyMap<string, string>): ReadonlyMap<st
   );
 }
 
+/** The same for all other errors. Scripts can return any text as an error, so only a word in capitals counts as a code. */
+export function errorCounts(info: ReadonlyMap<string, string>): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const [field, value] of info) {
+    if (!field.startsWith('errorstat_')) continue;
+    const code = /^errorstat_([A-Z]+)$/.exec(field)?.[1] ?? 'ERR';
+    if (!REFUSALS.includes(code)) counts.set(code, (counts.get(code) ?? 0) + countIn(value, 'count'));
+  }
+  return counts;
+}
+
 const countIn = (value: string, name: string): number =>
   Number(new RegExp(`(?:^|,)${name}=(\\d+)`).exec(value)?.[1] ?? 0);

@@ -15,7 +15,7 @@ export interface Blame {
 const HANDLED = ['MOVED', 'ASK', 'TRYAGAIN', 'UNBLOCKED'];
 
 /** What the test clients of a drill, a diagnosis and sentinels send. */
-const OF_OTHERS = ['psetex', 'pfcount', 'publish'];
+export const OF_OTHERS = ['psetex', 'pfcount', 'publish'];
 
 /** Errors that are at most this far apart belong together. ms */
 export const RECURRING_MS = 3000;

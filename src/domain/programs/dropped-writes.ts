@@ -1,6 +1,7 @@
 import { addressOf, type ListedClient } from '../parse/client-list';
 import type { MonitoredCommand } from '../parse/monitor';
-import { identityOf, isProgram, type ProgramIdentity } from './program-log';
+import { identityOf, type ProgramIdentity } from './program-identity';
+import { isProgram } from './program-log';
 
 /**
  * Whether the program learned that the writes had succeeded. A server that continues also executes what was sent over

@@ -1,3 +1,6 @@
+/** A client that has no reply after this long is waiting. ms */
+export const LATE_REPLY_MS = 1000;
+
 /** What is kept of a command that passed through the forwarder. It never includes a value or a password. */
 export interface ForwardedCommand {
   /** In lower case. */
@@ -8,6 +11,12 @@ export interface ForwardedCommand {
   readonly key: string | undefined;
   /** Whether it is known to wait for data, as BLPOP does. `WorkKinds` also knows those that the server has named. */
   readonly blocks: boolean;
+  /** How long it asks to wait, in ms; 0 is forever. */
+  readonly blockMs?: number | undefined;
+  /** The argument of SELECT. */
+  readonly database?: number | undefined;
+  /** How many replicas WAIT or WAITAOF asks for. */
+  readonly replicas?: number | undefined;
   /** Set by CLIENT SETNAME and HELLO. */
   readonly clientName: string | undefined;
   /** Set by CLIENT SETINFO. */
@@ -23,6 +32,8 @@ export interface ForwardedReply {
   readonly kind: 'value' | 'null' | 'error' | 'queued' | 'none';
   /** Such as READONLY. For a value, that of the first error among its elements, as in the reply to EXEC. */
   readonly code: string | undefined;
+  /** For WAIT and WAITAOF: how many replicas have the writes. */
+  readonly replicas?: number | undefined;
   /** Whether the connection has a subscription afterwards. */
   readonly isSubscribed: boolean;
   /** When its last byte arrived, ms since 1970. */
@@ -46,5 +57,7 @@ export interface ConnectionListener extends ExchangeListener {
   onClientEnd(at: number): void;
   /** The server has closed the connection, or the forwarder has cut it off, while the client was still there. */
   onServerEnd(at: number): void;
+  /** The forwarder stops reading from the client because the server takes no more, or continues. */
+  onPause?(isPaused: boolean): void;
   onClose(at: number): void;
 }

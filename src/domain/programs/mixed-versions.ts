@@ -1,5 +1,6 @@
 import { getOrCreate } from '../cache';
-import { type ProgramIdentity, type ProgramRecord, programKey } from './program-log';
+import { type ProgramIdentity, programKey } from './program-identity';
+import type { ProgramRecord } from './program-log';
 import { GONE_MS, missing, type Period, workloadsOf } from './sampled-workloads';
 
 // Servers before Redis 7.2 do not list client libraries. So during an upgrade, or with mixed versions, one program has a

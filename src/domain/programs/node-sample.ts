@@ -16,6 +16,8 @@ export interface NodeSample {
   readonly commands: ReadonlyMap<string, CommandCount>;
   /** How often it has refused commands so far, by code. */
   readonly refusals: ReadonlyMap<string, number>;
+  /** The same for all other errors. */
+  readonly errors?: ReadonlyMap<string, number>;
   /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */
   readonly lackingScripts: ReadonlySet<string> | undefined;
 }
@@ -35,6 +37,7 @@ export interface Growth {
   readonly commands: ReadonlyMap<string, CommandCount>;
   /** Only the codes that occurred. */
   readonly refusals: ReadonlyMap<string, number>;
+  readonly errors: ReadonlyMap<string, number>;
 }
 
 export function growthBetween(before: NodeSample, sample: NodeSample): Growth {
@@ -42,6 +45,12 @@ export function growthBetween(before: NodeSample, sample: NodeSample): Growth {
   const infos = ({ commands }: NodeSample): number => commands.get('info')?.done ?? 0;
   const base = infos(sample) < infos(before) ? undefined : before;
   const grownBy = (now: number, then = 0): number => (now >= then ? now - then : now);
+  const grown = (counts: 'refusals' | 'errors'): Map<string, number> =>
+    new Map(
+      [...(sample[counts] ?? [])]
+        .map(([code, count]) => [code, grownBy(count, base?.[counts]?.get(code))] as const)
+        .filter(([, times]) => times > 0),
+    );
   return {
     hasRestarted: base === undefined,
     commands: new Map(
@@ -50,10 +59,7 @@ export function growthBetween(before: NodeSample, sample: NodeSample): Growth {
         return [name, { done: grownBy(done, then?.done), refused: grownBy(refused, then?.refused) }];
       }),
     ),
-    refusals: new Map(
-      [...sample.refusals]
-        .map(([code, count]) => [code, grownBy(count, base?.refusals.get(code))] as const)
-        .filter(([, times]) => times > 0),
-    ),
+    refusals: grown('refusals'),
+    errors: grown('errors'),
   };
 }

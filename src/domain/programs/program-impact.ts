@@ -4,8 +4,17 @@ import { TERMINAL_NAME } from '../parse/client-list';
 import type { Shape } from '../spec';
 import { isText, joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
-import type { ConnectedProgram, ProgramIdentity } from './program-log';
-import { type ClientBehavior, isWaitedWork, type WaitedWork } from './work-report';
+import type { ConnectedProgram, ProgramIdentity } from './program-identity';
+import {
+  type ChangedWork,
+  type ClientBehavior,
+  describeChanged,
+  describeStopped,
+  isNamedWork,
+  isWaitedWork,
+  type StoppedWork,
+  type WaitedWork,
+} from './work-report';
 
 /** How a program that did not come back ended. */
 type Ending =
@@ -70,6 +79,12 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly missingConnections?: number | undefined;
   /** How many fewer of its connections were seen to wait for data. */
   readonly missingConsumers?: number | undefined;
+  /** Commands and key patterns of the work that it was not seen to do again as before, the worst first. */
+  readonly missingWork?: readonly string[] | undefined;
+  readonly stoppedWork?: readonly StoppedWork[] | undefined;
+  readonly changedWork?: readonly ChangedWork[] | undefined;
+  /** Work that was too rare to judge and did not come again, or that has finished. */
+  readonly unjudgedWork?: readonly string[] | undefined;
   readonly waited?: readonly WaitedWork[] | undefined;
   readonly behavior?: ClientBehavior | undefined;
   /** What reports of version 1.4 have instead of `waited`, if a subscription hung: whether its commands did too. */
@@ -85,8 +100,8 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly lostCommands?: readonly LostCommand[] | undefined;
   /** A command and key pattern for each kind of its work, by which a framework can be recognized. */
   readonly work?: readonly string[] | undefined;
-  /** Commands and key patterns of the work that it was not seen to do again. */
-  readonly missingWork?: readonly string[] | undefined;
+  /** Writes that the old master answered on connections that the program had left. They do not count as lost. */
+  readonly abandonedWrites?: number | undefined;
   /** Set if one of its connections could not be followed. */
   readonly unreadable?: boolean | undefined;
 }
@@ -144,6 +159,11 @@ export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
 /** Whether it has neither a client name nor a command to be called by. */
 export const isUnnamed = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
 
+/** go-redis adds the version of Go to its name, as in `go-redis(,go1.26.3)`. */
+const plainLibrary = (library: string): string => library.replace(/\(,go[^)]*\)/, '');
+
+const libraryName = (library: string): string => plainLibrary(library).split(' ', 1)[0] ?? '';
+
 /** The name that a program gave itself, or the best there is. */
 export function programName({ name, command, library, host }: ProgramIdentity): Text | string {
   const queue = bullQueueOf(name)?.queue;
@@ -153,16 +173,33 @@ export function programName({ name, command, library, host }: ProgramIdentity): 
   if (command) return command;
   return library === ''
     ? text('unnamed program at {0}', host)
-    : text('unnamed {0} program at {1}', library.split(' ', 1)[0] ?? '', host);
+    : text('unnamed {0} program at {1}', libraryName(library), host);
 }
 
 /** The same at the start of a sentence. A program without a name needs its address only if others look like it. */
 export function programTitle(program: ProgramIdentity, all: readonly ProgramIdentity[]): Text | string {
-  const libraryOf = ({ library }: ProgramIdentity): string => library.split(' ', 1)[0] ?? '';
+  const libraryOf = ({ library }: ProgramIdentity): string => libraryName(library);
   const library = libraryOf(program);
   const alike = all.filter((one) => library === '' || (isUnnamed(one) && libraryOf(one) === library));
   if (!isUnnamed(program) || alike.length > 1) return programName(program);
   return library === '' ? text('Your program') : text('Your {0} program', library);
+}
+
+/** A sentence names this much work. */
+const MAX_LISTED = 3;
+
+const workList = (all: readonly string[]): Text | string =>
+  all.length > MAX_LISTED
+    ? text('{0} and {1} more', all.slice(0, MAX_LISTED).join(', '), all.length - MAX_LISTED)
+    : all.join(', ');
+
+/** Which work keeps a program from having survived, if that is known. */
+export function workTroubles(program: ProgramImpact): Text[] {
+  const { ending, node, refusals, stoppedWork = [], changedWork = [], missingWork: [worst] = [] } = program;
+  const code = refusals.findLast((refusal) => refusal.node === node)?.code;
+  if (ending === 'refused') return worst && code ? [text('{0} now gets {1}', worst, code)] : [];
+  const all = [...stoppedWork.map(describeStopped), ...changedWork.map(describeChanged)];
+  return all.slice(0, MAX_LISTED);
 }
 
 /** What happened to a program, in a few words. */
@@ -177,7 +214,8 @@ function programOutcome(program: ProgramImpact): Text {
     missingConnections,
     suspectedError,
   } = program;
-  const missingWork = program.missingWork?.join(', ') ?? '';
+  const missingWork = workList(program.missingWork ?? []);
+  const trouble = joinTexts(workTroubles(program), '; ');
   if (outcome === 'idle') return text('sent too little, so the effect is unknown');
   if (program.isAmbiguous)
     return text(
@@ -187,6 +225,7 @@ function programOutcome(program: ProgramImpact): Text {
   if (outcome === 'gone') {
     const after = formatDuration(silentMs);
     if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
+    if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
     if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
     if (ending === 'silent')
       return text(
@@ -195,12 +234,14 @@ function programOutcome(program: ProgramImpact): Text {
         node,
       );
     const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
-    return text('not back after {0}: {1} refuses its commands ({2})', after, node, code);
+    const refused = text('not back after {0}: {1} refuses its commands ({2})', after, node, code);
+    return program.missingWork?.[0] ? text('{0}, such as {1}', refused, program.missingWork[0]) : refused;
   }
   if (hung) return text('hung until the fault was undone');
   if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
-  if (missingWork) return text('may not have resumed sending {0}: no such command was seen', missingWork);
   if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
+  if (trouble) return trouble;
+  if (missingWork) return text('may not have resumed sending {0}: no such command was seen', missingWork);
   if (program.missingConsumers)
     return text('back on {0}, but with fewer connections waiting for data than before', node);
   if (missingConnections) return text('back on {0}, but without {1} connections', node, missingConnections);
@@ -256,11 +297,12 @@ const PROGRAM_COLUMNS = [
   text('Lost writes'),
   text('Afterwards'),
   text('Refused commands'),
+  text('Not judged'),
 ];
 
 /** Where a program's connections come from, and with what. */
 export const identityFacts = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
-  ...(library === '' ? [] : [library]),
+  ...(library === '' ? [] : [plainLibrary(library)]),
   ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
   text('from {0}', host),
 ];
@@ -288,7 +330,18 @@ export function programRow(program: ProgramImpact): (Text | string)[] {
       ),
       ', ',
     ) ?? '',
+    unjudgedCell(program),
   ];
+}
+
+function unjudgedCell({ unjudgedWork, abandonedWrites }: ProgramImpact): Text | string {
+  const all = [
+    ...(unjudgedWork ? [text('too rare, or finished: {0}', workList(unjudgedWork))] : []),
+    ...(abandonedWrites
+      ? [text('{0} writes that it left behind on the old master', formatCount(abandonedWrites))]
+      : []),
+  ];
+  return joinTexts(all, '; ') ?? '';
 }
 
 /** The table of a report, without the columns that would be empty. */
@@ -361,6 +414,7 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
     v.possiblyLostWrites,
     v.missingConnections,
     v.missingConsumers,
+    v.abandonedWrites,
   ].every((n) => isAbsentOr('number', n)) &&
   isAbsentOr('boolean', v.hung) &&
   isAbsentOr('boolean', v.cutShort) &&
@@ -373,7 +427,10 @@ export const isProgramImpact = (v: unknown): v is ProgramImpact =>
   isAbsentOr('string', v.via) &&
   isAbsentOr('boolean', v.unreadable) &&
   isAbsentOr('string', v.command) &&
-  [v.work, v.missingWork].every((list) => isAbsentOrList(list, (one) => typeof one === 'string')) &&
+  [v.stoppedWork, v.changedWork].every((list) => isAbsentOrList(list, isNamedWork)) &&
+  [v.work, v.missingWork, v.unjudgedWork].every((list) =>
+    isAbsentOrList(list, (one) => typeof one === 'string'),
+  ) &&
   isAbsentOrList(
     v.lostCommands,
     (one) =>

@@ -1,56 +1,11 @@
 import { getOrCreate } from '../cache';
 import { isInternal, isUndecided, type ListedClient } from '../parse/client-list';
 import { type Blame, RECURRING_MS, RefusalBlame } from './blame-refusals';
-import { bullQueueOf } from './bullmq';
 import { isActive, isConsumer, type KnownSample, usualRate, whatTheyDid } from './connection-work';
 import { type Growth, growthBetween, JOINED_MS, type NodeSample } from './node-sample';
+import { identityOf, type ProgramIdentity, programKey } from './program-identity';
+import { SampledRoutines } from './sampled-routines';
 import { Succession } from './succession';
-
-/** What tells programs apart. Connections that have all of it in common belong to one program. */
-export type ProgramIdentity = Pick<ListedClient, 'name' | 'library' | 'user' | 'host'> & {
-  /** The command that started it, if we did. It stands in for a missing name. */
-  readonly command?: string | undefined;
-};
-
-/** A program that is connected now, or was until a failure. */
-export interface ConnectedProgram extends ProgramIdentity {
-  /** The number of its connections by the name of the node. */
-  readonly connections: Readonly<Record<string, number>>;
-  /** Since when no responding node has listed it, ms since 1970. */
-  readonly goneAt?: number;
-  /** Set if it has left although none of its nodes had failed, so it was probably ended on purpose. */
-  readonly hasQuit?: boolean;
-  /** Set if one of its nodes lists no client libraries. */
-  readonly isLibraryUnknown?: true;
-}
-
-/** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
-export const identityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
-  name: bullQueueOf(name)?.stem ?? name,
-  library,
-  user,
-  host,
-});
-
-/** Equal for the connections of one program. */
-export const programKey = ({ name, library, user, host }: ProgramIdentity): string =>
-  JSON.stringify([name, library, user, host]);
-
-/** Turns the connections of each node into programs. */
-export function groupByProgram(
-  nodes: Iterable<{ readonly node: string; readonly clients: readonly ListedClient[] }>,
-): ConnectedProgram[] {
-  const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
-  for (const { node, clients } of nodes)
-    for (const client of clients) {
-      const identity = identityOf(client);
-      const key = programKey(identity);
-      const program = programs.get(key) ?? { ...identity, connections: {} };
-      program.connections[node] = (program.connections[node] ?? 0) + 1;
-      programs.set(key, client.isLibraryUnknown ? { ...program, isLibraryUnknown: true } : program);
-    }
-  return [...programs.values()];
-}
 
 /** A period without interruption in which a node served a part of a program. */
 export interface Span {
@@ -150,13 +105,16 @@ interface LastSample extends KnownSample {
 /** Turns what the nodes say about their clients several times a second into what happened to each program. */
 export class ProgramLog {
   readonly succession: Succession;
+  readonly routines = new SampledRoutines();
+  readonly #shardOf: (node: string) => number;
   readonly #programs = new Map<string, Tracked>();
   readonly #last = new Map<string, LastSample>();
 
   /** Nodes that have not responded since the last sample. */
   readonly #away = new Set<string>();
 
-  constructor(hasSentinels: boolean) {
+  constructor(hasSentinels: boolean, shardOf: (node: string) => number = () => 0) {
+    this.#shardOf = shardOf;
     this.succession = new Succession(hasSentinels);
   }
 
@@ -192,6 +150,11 @@ export class ProgramLog {
         : wasAway && !growth?.hasRestarted;
       const programs = [...active.keys()].map(({ program }) => program);
       return growth && isLate ? { commands: growth.commands, programs } : undefined;
+    }
+    if (before && growth) {
+      if (sample.isMaster && !before.isMaster) this.routines.recoveredAt = at;
+      const byKey = new Map([...connected].map(([{ program }, own]) => [programKey(program), own]));
+      this.routines.add(this.#shardOf(node), sample, growth, sample.isMaster && before.isMaster, byKey);
     }
     const blamed = before && growth && now.blame.add(before, sample, growth, active);
     // Whatever began since the last sample did so half way between the two, on average.

@@ -1,4 +1,5 @@
-import { overdueAfterMs, type Workload } from './workload';
+import { overdueAfterMs } from './rhythm';
+import type { Workload } from './workload';
 
 /**
  * Notices when a program that works regularly sends nothing at all. A cluster client may stall for one node, and then keeps

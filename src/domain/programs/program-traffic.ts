@@ -1,9 +1,14 @@
 import { getOrCreate } from '../cache';
 import { stemOf } from '../cluster-check/key-names';
+import type { Situation } from './evidence';
 import type { ForwardedCommand } from './exchange';
+import type { ConnectionLosses } from './forwarded-losses';
+import { type ForwardedRoutine, ForwardedRoutines } from './forwarded-routines';
+import type { LeftConnection } from './left-connection';
+import { identityOf, type ProgramIdentity, programKey } from './program-identity';
 import type { Refusal } from './program-impact';
-import { identityOf, type ProgramIdentity, programKey } from './program-log';
 import { ProgramPace } from './program-pace';
+import type { ClientBehavior } from './work-report';
 import type { Workload } from './workload';
 
 /** What is known about one program from its commands and their replies. */
@@ -11,11 +16,16 @@ export interface ProgramTraffic {
   identity: ProgramIdentity;
   /** By kind of work and shard. */
   readonly workloads: Map<string, Workload>;
+  readonly routines: ForwardedRoutines;
   readonly pace: ProgramPace;
   /** By node and code, the most recent last. */
   readonly refusals: Map<string, Refusal>;
-  /** Writes that a replaced master acknowledged, by command and key pattern. */
-  readonly lost: Map<string, { certain: number; possible: number }>;
+  /** Writes that a replaced master acknowledged. */
+  readonly losses: Map<TrafficConnection, ConnectionLosses>;
+  /** How it was doing when its time to move was up, and the connections that it seemed to have left by then. */
+  atRelease?: Situation | undefined;
+  left: LeftConnection[];
+  behavior: ClientBehavior;
   /** Its open connections that have done work, and the most at a time. */
   readonly connections: Set<TrafficConnection>;
   mostConnections: number;
@@ -43,8 +53,15 @@ export interface TrafficConnection extends OpenedConnection {
   libraryVersion: string;
   /** What it has done, by kind of work and shard. */
   readonly work: Map<string, Work>;
-  /** Where it is blocked or subscribed. */
+  /** When it last carried each routine, ms since 1970. */
+  readonly routines: Map<ForwardedRoutine, number>;
+  /** When it was first and last given work, ms since 1970. */
+  firstUsedAt: number;
+  usedAt: number;
+  database: number;
+  /** Where it is blocked or subscribed, and where it has ever been. */
   readonly waitsIn: Set<Workload>;
+  readonly waitedIn: Set<Workload>;
   /** The writes of its open transaction, by command and key. */
   queued: ForwardedCommand[];
   /** The shard of each transaction that has not been answered, by its EXEC. */
@@ -55,6 +72,9 @@ export interface TrafficConnection extends OpenedConnection {
   hasQuit?: boolean;
   /** Whether the server is no longer at its other end. */
   isCutOff?: boolean;
+  cutOffAt?: number;
+  isPaused?: boolean;
+  left?: LeftConnection | undefined;
   /** When the client closed it, ms since 1970. */
   leftAt?: number;
 }
@@ -99,7 +119,10 @@ export class TrafficPrograms {
       workloads: new Map(),
       pace: new ProgramPace(),
       refusals: new Map(),
-      lost: new Map(),
+      routines: new ForwardedRoutines(),
+      losses: new Map(),
+      left: [],
+      behavior: {},
       connections: new Set<TrafficConnection>(),
       mostConnections: 0,
       isUnreadable: false,

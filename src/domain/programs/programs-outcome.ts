@@ -8,6 +8,7 @@ import {
   programTitle,
   programVerdict,
   wasObserved,
+  workTroubles,
   worstFirst,
 } from './program-impact';
 
@@ -41,6 +42,9 @@ function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]):
     : text('{0} hung until the fault was undone.', name);
 }
 
+const troubleSentences = (program: ProgramImpact): Text[] =>
+  program.cutShort || program.isAmbiguous ? [] : workTroubles(program).map((one) => text('{0}.', one));
+
 /** Sums up what happened to all programs, the worst first. */
 export function programsOutcome(programs: readonly ProgramImpact[]): Text {
   const judged = programs.filter(wasObserved);
@@ -50,10 +54,11 @@ export function programsOutcome(programs: readonly ProgramImpact[]): Text {
   const unknown = judged.filter((one) => programVerdict(one) === 'unknown');
   const [told, others] = failed.length > 2 ? [failed.slice(0, 1), failed.slice(1)] : [failed, []];
   const sentences = [
-    ...told.map((one) => failureSentence(one, programs)),
+    ...told.flatMap((one) => [failureSentence(one, programs), ...troubleSentences(one)]),
     others.length > 0 && text('{0} more programs failed: {1}.', others.length, namesOf(others)),
     unknown.length > 0 &&
       text('It is not certain that {0} came back without losing anything.', namesOf(unknown)),
+    ...(unknown.length === 1 ? unknown.flatMap(troubleSentences) : []),
   ].filter((sentence) => sentence !== false);
   const [first, ...more] = sentences;
   if (first) return (more.length > 0 && joinTexts(sentences, ' ')) || first;

@@ -2,7 +2,7 @@ import { SUBSCRIPTION } from './connection-work';
 import { type DroppedWrites, LINGER_MS } from './dropped-writes';
 import type { ProgramImpact } from './program-impact';
 import type { ProgramRecord } from './program-log';
-import { hasMoved, missing, type Period, usedBefore, workloadsOf } from './sampled-workloads';
+import { hasMoved, missing, type Period, workloadsOf } from './sampled-workloads';
 
 /** A program that had moved on well before the old master answered was no longer waiting for it, unless it stayed connected. */
 export function lossOf(
@@ -27,8 +27,5 @@ export function lossOf(
     )
       possibly += writes;
   }
-  const { lossy = [] } = period;
-  const isUnknown =
-    lost === 0 && lossy.some((node) => workloads.some(({ served }) => usedBefore(served, node, period)));
-  return { lostWrites: isUnknown ? undefined : lost, ...(possibly > 0 && { possiblyLostWrites: possibly }) };
+  return { lostWrites: lost, ...(possibly > 0 && { possiblyLostWrites: possibly }) };
 }

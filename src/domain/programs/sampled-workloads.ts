@@ -1,4 +1,5 @@
 import { SUBSCRIPTION } from './connection-work';
+import type { WorkEvidence } from './evidence';
 import { JOINED_MS } from './node-sample';
 import type { ProgramRecord, RefusedSpan, Span } from './program-log';
 
@@ -14,9 +15,11 @@ export interface Period {
   readonly shardOf: (node: string) => number;
   /** A program counts as gone if its last interruption has lasted this long, in ms. */
   readonly goneAfterMs?: number;
+  /** The masters that a drill has broken. */
+  readonly failed?: readonly string[];
   readonly held?: readonly Held[];
-  /** Masters that may have lost writes that nobody has seen, such as their last ones before a crash. */
-  readonly lossy?: readonly string[];
+  /** How the commands of each program were doing when that time was up, by the program's key. */
+  readonly workAtRelease?: ReadonlyMap<string, readonly WorkEvidence[]>;
 }
 
 /** A master that a drill kept away after it had been replaced, and until when (ms since 1970). */
@@ -31,6 +34,7 @@ export const GONE_MS = 3000;
 /** What has to work for a program to work: one of its parts, on one shard. A subscription works on any. */
 export interface SampledWorkload {
   readonly part: string;
+  readonly shard: number | undefined;
   readonly covers: (node: string) => boolean;
   readonly served: readonly Span[];
   readonly refused: readonly RefusedSpan[];
@@ -45,6 +49,7 @@ export function workloadsOf({ served, refused }: ProgramRecord, { at, shardOf }:
     const covers = (other: string): boolean => isSubscription || shardOf(other) === shardOf(node);
     workloads.set(key, {
       part,
+      shard: isSubscription ? undefined : shardOf(node),
       covers,
       served: served.filter((span) => span.part === part && covers(span.node)),
       refused: isSubscription ? [] : refused.filter((span) => covers(span.node) && span.to >= at),

@@ -18,6 +18,11 @@ const ON_ANY_NODE = /^(?:p?subscribe|publish)$/;
 
 export const SUBSCRIPTIONS = 'subscribe';
 
+/** Whether a command does something for a program, rather than set up, check or accompany that. */
+export const isWork = (command: string): boolean => !isUpkeep(command) && !ACCOMPANYING.test(command);
+
+export const isScript = (command: string): boolean => SCRIPT.test(command);
+
 /** Sorts commands into kinds of work, which fail separately. */
 export class WorkKinds {
   readonly #writing: ReadonlySet<string>;
@@ -70,7 +75,7 @@ export class WorkKinds {
   }
 
   #kindOf(command: string): string | undefined {
-    if (isUpkeep(command) || ACCOMPANYING.test(command)) return undefined;
+    if (!isWork(command)) return undefined;
     if (SUBSCRIBE.test(command)) return SUBSCRIPTIONS;
     if (SCRIPT.test(command)) return 'script';
     if (command === 'exec') return 'transaction';

@@ -1,4 +1,6 @@
+import { formatCount, formatDuration } from '../format';
 import { isRecord } from '../json';
+import { type Text, text } from '../text';
 
 /** Clients treat these differently: a timeout for commands mostly applies to neither of the other two. */
 export type WorkKind = 'command' | 'blocking' | 'subscription';
@@ -29,6 +31,37 @@ export interface ClientBehavior {
   /** It subscribed to a sentinel's announcements. */
   readonly listensToSentinels?: boolean | undefined;
 }
+
+/** Regular work that never came again. */
+export interface StoppedWork {
+  readonly work: string;
+  /** Its rate before the fault. */
+  readonly perSecond: number;
+}
+
+/** Regular work that is served again, but far less often, or only with empty replies or errors that were the exception. */
+export interface ChangedWork {
+  readonly work: string;
+  readonly change: 'slower' | 'empty' | 'errors';
+}
+
+/** Such as "RPUSH orders ran 10 times a second, and never again". */
+export function describeStopped({ work, perSecond }: StoppedWork): Text {
+  return perSecond >= 1.5
+    ? text('{0} ran {1} times a second, and never again', work, formatCount(Math.round(perSecond)))
+    : text('{0} ran every {1}, and never again', work, formatDuration(Math.round(1000 / perSecond)));
+}
+
+export function describeChanged({ work, change }: ChangedWork): Text {
+  if (change === 'slower') return text('{0} runs far less often than before', work);
+  return change === 'empty'
+    ? text('{0} now gets only empty replies', work)
+    : text('{0} now gets only errors', work);
+}
+
+/** Whether a value read from storage or a message names work that has stopped or changed. */
+export const isNamedWork = (v: unknown): boolean =>
+  isRecord(v) && typeof v.work === 'string' && (Number(v.perSecond) > 0 || typeof v.change === 'string');
 
 /** Whether a value read from storage or a message is work that waited. */
 export const isWaitedWork = (v: unknown): v is WaitedWork =>

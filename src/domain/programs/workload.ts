@@ -1,28 +1,18 @@
 import type { ForwardedCommand } from './exchange';
+import { Rhythm } from './rhythm';
 import { SUBSCRIPTIONS } from './work-kinds';
-
-/** Commands that follow each other more closely count as one burst of work. ms */
-const BURST_MS = 200;
-
-/** Work is regular once it has come this many times. */
-const REGULAR_BURSTS = 3;
-
-/** How many bursts tell how often work comes. */
-const KEPT_BURSTS = 6;
+import type { WorkKind } from './work-report';
 
 /** Overdue work may only have been held up by a busy machine. This much later, it counts as finished. ms */
 const FINISHED_MS = 3000;
 
-/** After how long work is overdue that usually comes at least this often. ms */
-export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
-
 /**
  * One kind of work that a program does, on whichever connection: its reads, its writes, its scripts, its subscriptions, or
- * one blocking command; in a cluster, on one shard. A program works only if all of them do. Times are in ms since 1970.
+ * one blocking command; in a cluster, on one shard. It times interruptions from the commands that waited. Times are in ms since 1970.
  */
 export class Workload {
   /** Its latest command and key. */
-  example: { readonly name: string; readonly key: string | undefined } = { name: '', key: undefined };
+  example: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
   /** The latest key of each of its commands. */
   readonly keys = new Map<string, string | undefined>();
   /** Whether it waits for data, so that a late reply is no trouble. */
@@ -33,23 +23,29 @@ export class Workload {
   /** Since when it has been waiting or failing. */
   troubleSince: number | undefined;
   /** The error that it has been getting since it was last served. */
-  refusal: { readonly node: string; readonly code: string; readonly times: number } | undefined;
+  refusal:
+    | { readonly node: string; readonly code: string; readonly times: number; readonly at: number }
+    | undefined;
   /** Whether it was going on when the fault began, and so has to go on afterwards. */
   isExpected = false;
   /** The longest usual time between its commands before the fault, ms. */
   usualGapMs = 0;
+  /** A longer silence is no chance, ms. */
+  overdueMs = 0;
   /** Its commands per second before the fault. */
   usualRate = 0;
   /** How many connections were blocked or subscribed when the fault began, and the most at a time since the recovery. */
   waitersBefore = 0;
   waitersAfter = 0;
+  /** How many of the connections that were open then had ever waited in it. */
+  connectionsBefore = 0;
   longestOutage = { from: 0, ms: 0 };
   #faultAt = 0;
   /** The median time between its commands before the fault. One long pause must not shorten an outage. */
   #dueAfterMs = 0;
-  #sent = 0;
-  /** When each began, and how many commands had been sent by then. */
-  #bursts: { readonly at: number; readonly sent: number }[] = [];
+  readonly #rhythm = new Rhythm();
+  /** Whether the time until its next success is an interruption. Work that comes at random may simply not be due. */
+  #isTimed = true;
   /** How it was doing before it was presumed to be served. */
   #presumed: Pick<Workload, 'node' | 'servedAt' | 'troubleSince' | 'refusal'> | undefined;
 
@@ -61,9 +57,51 @@ export class Workload {
     this.waits = blocks || kind === SUBSCRIPTIONS;
   }
 
+  /**
+   * Notes what is expected of each workload of a program after a fault.
+   * @param since when the program began to work
+   */
+  static beginFault(
+    all: readonly Workload[],
+    at: number,
+    since: number,
+    waitersIn: (one: Workload) => number,
+  ): void {
+    for (const workload of all) {
+      const usual = workload.#rhythm.usualAt(at, since);
+      // A program that has nothing more regular is judged by what it has.
+      const hasBetter = all.some(
+        (other) =>
+          !other.waits &&
+          other.shard === workload.shard &&
+          other.#rhythm.usualAt(at, since) !== undefined &&
+          (!usual || other.#rhythm.longestGapMs < workload.#rhythm.longestGapMs),
+      );
+      const isLeading = workload.waits || !hasBetter;
+      workload.#beginFault(
+        at,
+        waitersIn(workload),
+        workload.isRegular(at) && (isLeading || usual !== undefined),
+      );
+      workload.#isTimed = isLeading || usual?.isSteady === true;
+      workload.overdueMs = usual?.overdueMs ?? 2 * workload.usualGapMs;
+    }
+  }
+
+  get workKind(): WorkKind {
+    if (this.kind === SUBSCRIPTIONS) return 'subscription';
+    return this.waits ? 'blocking' : 'command';
+  }
+
+  /** Whether it has yet to show that it works after the fault. */
+  isBehind(recoveredAt: number): boolean {
+    if (this.troubleSince !== undefined) return true;
+    return this.isExpected && (this.servedAt < recoveredAt || this.waitersAfter < this.waitersBefore);
+  }
+
   /** Whether it has come several times, and is not overdue. */
   isRegular(now: number): boolean {
-    return this.#bursts.length >= REGULAR_BURSTS && now - this.servedAt <= overdueAfterMs(this.#gapMs);
+    return this.#rhythm.isGoingOn(now);
   }
 
   /** Whether it is overdue, but not yet for long enough to count as finished. */
@@ -71,27 +109,12 @@ export class Workload {
     return !this.isRegular(now) && this.isRegular(now - FINISHED_MS);
   }
 
-  /** The times between its bursts, the shortest first. */
-  get #gaps(): number[] {
-    return this.#bursts
-      .slice(1)
-      .map(({ at }, i) => at - (this.#bursts[i]?.at ?? at))
-      .sort((a, b) => a - b);
-  }
-
-  get #gapMs(): number {
-    return this.#gaps.at(-1) ?? 0;
-  }
-
-  beginFault(at: number, waiters: number): void {
+  #beginFault(at: number, waiters: number, isRegular: boolean): void {
     this.#faultAt = at;
-    const gaps = this.#gaps;
-    this.#dueAfterMs = gaps[Math.floor(gaps.length / 2)] ?? 0;
-    this.isExpected = waiters > 0 || this.isRegular(at);
-    this.usualGapMs = this.isExpected && !this.waits ? this.#gapMs : 0;
-    const [first] = this.#bursts;
-    this.usualRate =
-      first && this.isExpected ? ((this.#sent - first.sent) * 1000) / Math.max(BURST_MS, at - first.at) : 0;
+    this.#dueAfterMs = this.#rhythm.medianGapMs;
+    this.isExpected = waiters > 0 || isRegular;
+    this.usualGapMs = this.isExpected && !this.waits ? this.#rhythm.longestGapMs : 0;
+    this.usualRate = this.isExpected ? this.#rhythm.perSecond : 0;
     this.waitersBefore = waiters;
     this.waitersAfter = 0;
     this.troubleSince = undefined;
@@ -103,16 +126,15 @@ export class Workload {
   send(command: ForwardedCommand): void {
     this.example = command;
     this.keys.set(command.name, command.key);
-    this.#sent++;
   }
 
   fail(since: number): void {
     this.troubleSince = Math.min(this.troubleSince ?? since, since);
   }
 
-  refuse(since: number, node: string, code: string): void {
+  refuse(since: number, node: string, code: string, at: number): void {
     this.fail(since);
-    this.refusal = { node, code, times: (this.refusal?.times ?? 0) + 1 };
+    this.refusal = { node, code, at, times: (this.refusal?.times ?? 0) + 1 };
   }
 
   /** A client without a connection keeps its commands to itself, so it counts as waiting from when the next one is due. */
@@ -128,7 +150,7 @@ export class Workload {
       troubleSince: this.troubleSince,
       refusal: this.refusal,
     };
-    this.serve(node, at, at);
+    this.serve(node, at, at, 0);
     this.#presumed = before;
   }
 
@@ -138,15 +160,14 @@ export class Workload {
     this.#presumed = undefined;
   }
 
-  serve(node: string, sentAt: number, at: number): void {
-    const from = Math.min(sentAt, this.troubleSince ?? sentAt);
+  serve(node: string, sentAt: number, at: number, commands = 1): void {
+    const from = this.#isTimed ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt;
     if (at - from > this.longestOutage.ms) this.longestOutage = { from, ms: at - from };
     this.troubleSince = undefined;
     this.refusal = undefined;
     this.#presumed = undefined;
     this.node = node;
     this.servedAt = at;
-    if (at - (this.#bursts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) >= BURST_MS)
-      this.#bursts = [...this.#bursts.slice(1 - KEPT_BURSTS), { at, sent: this.#sent }];
+    this.#rhythm.add(at, commands);
   }
 }

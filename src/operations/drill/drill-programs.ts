@@ -1,77 +1,122 @@
-import { type DrillDeadline, FINISH_MS, idleWaitEnd, latestHoldEnd } from '../../domain/drill/deadline';
-import type { ClientImpact } from '../../domain/drill/drill-result';
-import { disconnects, silences } from '../../domain/drill/faults';
-import { MAX_HOLD_MS, USUAL_HOLD_MS } from '../../domain/drill/hold';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type DrillDeadline,
+  FINISH_MS,
+  idleWaitEnd,
+  latestHoldEnd,
+  steadyWaitEnd,
+} from '../../domain/drill/deadline';
+import { BEFORE_FAULT_MS, type ClientImpact } from '../../domain/drill/drill-result';
+import { USUAL_HOLD_MS } from '../../domain/drill/hold';
 import type { DrillPlan } from '../../domain/drill/plan-drill';
 import type { OperationContext } from '../../domain/operation-context';
 import { LINGER_MS } from '../../domain/programs/dropped-writes';
+import type { ProgramEvidence } from '../../domain/programs/evidence';
+import { hasWorkDue, isBehind, judge } from '../../domain/programs/judge';
 import { mayBeSameProgram } from '../../domain/programs/mixed-versions';
-import { type ProgramImpact, programName, wasObserved } from '../../domain/programs/program-impact';
-import { type ProgramIdentity, programKey } from '../../domain/programs/program-log';
+import { programKey } from '../../domain/programs/program-identity';
+import {
+  type ProgramImpact,
+  programName,
+  wasObserved,
+  worstFirst,
+} from '../../domain/programs/program-impact';
 import type { ProgramPosition } from '../../domain/programs/program-positions';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { LEARNING_MS, MAX_OVERDUE_MS } from '../../domain/programs/rhythm';
 import { joinTexts, type Text, text } from '../../domain/text';
-import { observedRole } from '../../domain/topology';
-import type { ServerAccess } from '../../monitor/roles';
-import { ProgramObserver } from '../observe-programs';
 import { rest } from '../wait';
 
-/** If the wait for programs ends early, a program counts as back if it was observed for this long, and served in that time. ms */
-const BACK_MS = 2000;
+/** The recovery itself may close connections, so programs get this long afterwards even without a hold. ms */
+const MIN_RETURN_MS = 4000;
 
-/** What a drill needs to know about the user's programs, however they are observed. */
-export type ProgramWatch = Pick<DrillPrograms, keyof DrillPrograms>;
+/** A planned failover has no fault. */
+export type WatchedFault = Pick<DrillPlan, 'victim' | 'holdMs'> &
+  Partial<Pick<DrillPlan, 'fault' | 'rescue'>>;
 
-interface SamplingOptions {
-  readonly deadline: DrillDeadline | undefined;
-  /** Aborted when the program has exited, so that there is nothing to wait for. */
-  readonly exited: AbortSignal | undefined;
-  /** The names of the programs to judge; all if omitted. */
-  readonly names?: ReadonlySet<string>;
+/** One way to see what programs do during a drill. */
+export interface DrillObserver {
+  /** How long programs must seem to work before it can be sure, ms. */
+  readonly calmMs: number;
+  /** Whether it has seen a replica take over. */
+  readonly hasTakenOver: boolean;
+  start(): Promise<void>;
+  /** Whether a program is connected, but is not seen to work. */
+  hasIdlePrograms(): boolean;
+  /** Whether it is too early to tell which work is regular. */
+  needsWatching(): boolean;
+  beforeFault(): Promise<void>;
+  /** @param wereHeld whether programs have had their time to move */
+  beforeUndoing(wereHeld: boolean): void;
+  /** @param isWary whether a short pause should count as a break, because there is time to wait for its end */
+  evidence(isWary: boolean): ProgramEvidence[];
+  positions(): ProgramPosition[];
+  stop(): void;
 }
 
-/** The user's programs during a drill, as the nodes list them. */
+interface WatchOptions {
+  readonly deadline?: DrillDeadline | undefined;
+  /** Aborted when the program has exited, so that there is nothing to wait for. */
+  readonly exited?: AbortSignal | undefined;
+  /** Looks for programs that the first observer cannot see, right before the fault. */
+  readonly findOthers?: () => Promise<DrillObserver | undefined>;
+}
+
+type Progress = Pick<OperationContext, 'signal'> & { report(line: Text): void };
+
+/** What a drill needs to know about the user's programs. */
+export type ProgramWatch = Pick<DrillPrograms, keyof DrillPrograms>;
+
+const namesOf = (programs: readonly ProgramEvidence[]): Text | undefined =>
+  joinTexts(
+    programs.map(({ facts }) => programName(facts)),
+    ', ',
+  );
+
+/** Decides how long a drill waits for the user's programs, however they are observed, and has them judged. */
 export class DrillPrograms {
-  readonly #observer: ProgramObserver;
-  readonly #plan: DrillPlan;
-  /** Those that the fault affects. */
-  readonly #masters: readonly NodeSnapshot[];
+  readonly #observers: DrillObserver[];
+  readonly #plan: WatchedFault;
+  readonly #options: WatchOptions;
+  #hasHoldBegun = false;
   /** Whether programs have had their time to move. */
   #wereHeld = false;
-  #faultAt: number | undefined;
-  readonly #deadline: DrillDeadline | undefined;
-  readonly #exited: AbortSignal | undefined;
-  /** Those that had not moved when the deadline ended the hold. */
-  #releasedEarly: readonly ProgramIdentity[] = [];
+  /** Those that had not moved when the fault had to be undone early. Their return proves nothing. */
+  #releasedEarly: readonly ProgramEvidence[] = [];
 
-  constructor(
-    monitor: ServerAccess,
-    { id, nodes }: TopologySnapshot,
-    plan: DrillPlan,
-    { deadline, exited, names }: SamplingOptions,
-  ) {
-    this.#exited = exited;
-    this.#deadline = deadline;
-    this.#observer = new ProgramObserver(monitor, id, { throughContainers: !disconnects(plan.fault), names });
+  constructor(observer: DrillObserver, plan: WatchedFault, options: WatchOptions = {}) {
+    this.#observers = [observer];
     this.#plan = plan;
-    const affected = [plan.victim.id, ...plan.neighbors];
-    this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');
+    this.#options = options;
   }
 
-  start(): Promise<void> {
-    return this.#observer.start();
+  async start(): Promise<void> {
+    await Promise.all(this.#observers.map((observer) => observer.start()));
   }
 
-  /** Only a program that is seen working before the fault can be judged. @throws Cancelled */
+  /** Only work that is seen before the fault can be judged. @throws Cancelled */
   async seeWorking(signal: AbortSignal): Promise<void> {
-    const end = idleWaitEnd(this.#deadline, this.#plan, Date.now());
-    while (Date.now() < end && !this.#observer.since(Date.now()).every(wasObserved)) await rest(100, signal);
+    const { deadline, findOthers } = this.#options;
+    const other = await findOthers?.();
+    if (other) {
+      this.#observers.push(other);
+      await other.start();
+      await rest(BEFORE_FAULT_MS, signal);
+    }
+    const begun = Date.now();
+    const idleEnd = idleWaitEnd(deadline, this.#plan, begun);
+    const learningEnd = Math.max(
+      idleEnd,
+      Math.min(begun + LEARNING_MS.mixed, steadyWaitEnd(deadline, begun)),
+    );
+    const isEarly = (observer: DrillObserver): boolean =>
+      (Date.now() < idleEnd && observer.hasIdlePrograms()) ||
+      (Date.now() < learningEnd && observer.needsWatching());
+    while (this.#observers.some(isEarly)) await rest(100, signal);
   }
 
+  /** The first observer comes last, because the others may take a while, and it takes this moment for that of the fault. */
   async beforeFault(): Promise<void> {
-    const { rescue, fault } = this.#plan;
-    if (rescue.kind === 'failover' && silences(fault)) await this.#observer.expectSilence(this.#masters);
-    this.#faultAt = Date.now();
+    for (const observer of this.#observers.toReversed()) await observer.beforeFault();
   }
 
   /**
@@ -80,31 +125,35 @@ export class DrillPrograms {
    * @returns for whom the fault has to go on; undefined if it can end
    */
   awaited(at: number, heldMs: number): Text | undefined {
-    if (this.#exited?.aborted) return undefined;
-    const { holdMs, fault } = this.#plan;
-    const strandedAt = (moment: number) =>
-      this.#masters.flatMap(({ name }) => this.#observer.stranded(at, name, moment));
-    const stranded = strandedAt(Date.now());
-    this.#wereHeld = stranded.length === 0 || heldMs >= holdMs;
-    if (Date.now() >= latestHoldEnd(this.#deadline, this.#plan, at)) {
-      this.#releasedEarly = this.#wereHeld ? [] : stranded;
+    const { deadline, exited } = this.#options;
+    const { holdMs } = this.#plan;
+    this.#hasHoldBegun = true;
+    if (exited?.aborted) return undefined;
+    const all = this.#evidence();
+    const moving = heldMs >= holdMs ? [] : all.filter((one) => one.isMoving || isBehind(one));
+    this.#wereHeld = moving.length === 0;
+    if (Date.now() >= latestHoldEnd(deadline, this.#plan, at)) {
+      this.#releasedEarly = moving;
       return undefined;
     }
     // If the master continued now, nobody could tell whether those that have just left still get its replies.
-    const leaving =
-      silences(fault) && holdMs > 0 && heldMs < holdMs + LINGER_MS
-        ? strandedAt(Date.now() - LINGER_MS).filter((program) => !stranded.includes(program))
-        : [];
-    const names = joinTexts([...new Set(this.#wereHeld ? leaving : stranded)].map(programName), ', ');
-    return names ? text('Waiting for your programs to move to the new master: {0}', names) : undefined;
+    const mayLinger = holdMs > 0 && heldMs < holdMs + LINGER_MS;
+    const names = namesOf(all.filter((one) => moving.includes(one) || (mayLinger && one.isLingering)));
+    return names && text('Waiting for your programs to move to the new master: {0}', names);
   }
 
   positions(): ProgramPosition[] {
-    return this.#observer.positions(this.#faultAt);
+    return this.#observers.flatMap((observer) => observer.positions());
   }
 
   beforeUndoing(): void {
-    this.#observer.faultEnds(this.#wereHeld ? this.#masters.map(({ name }) => name) : []);
+    // On a busy machine, the fault can run out of time after the takeover, before the test clients write calmly again.
+    const isHoldMissed =
+      this.#plan.rescue?.kind === 'failover' &&
+      !this.#hasHoldBegun &&
+      this.#observers.some((one) => one.hasTakenOver);
+    if (isHoldMissed) this.#releasedEarly = this.#evidence().filter(isBehind);
+    for (const observer of this.#observers) observer.beforeUndoing(this.#wereHeld);
   }
 
   /**
@@ -113,45 +162,71 @@ export class DrillPrograms {
    */
   async settled(
     at: number,
-    { signal, report }: Pick<OperationContext, 'signal'> & { report(line: Text): void },
-  ): Promise<(felt: readonly ClientImpact[]) => ProgramImpact[]> {
-    const { holdMs } = this.#plan;
-    const begun = Date.now();
-    const leftMs = (this.#deadline?.at ?? Number.POSITIVE_INFINITY) - FINISH_MS - begun;
-    const limitMs = this.#wereHeld ? Math.min(holdMs, USUAL_HOLD_MS) : holdMs;
-    const ended = AbortSignal.any([
-      signal,
-      AbortSignal.timeout(Math.max(0, Math.min(leftMs, 2 * MAX_HOLD_MS))),
-    ]);
-    await this.#observer.settled(at, ended, report, limitMs, this.#exited);
-    const until = Date.now();
-    // Right after the recovery, even a program that seems to work may be about to fail.
-    const unsettled = ended.aborted
-      ? this.#observer
-          .since(at, BACK_MS)
-          .filter(({ outcome }) => outcome === 'gone' || until - begun < BACK_MS)
-      : [];
+    progress: Progress,
+  ): Promise<(felt: readonly Pick<ClientImpact, 'master' | 'lost'>[]) => ProgramImpact[]> {
+    const unsettled = await this.#awaitReturn(progress);
+    const [all, until] = [this.#evidence(), Date.now()];
     this.stop();
-    const isCutShort = (program: ProgramImpact, all: readonly ProgramImpact[]): boolean =>
-      wasObserved(program) &&
-      // One that had all its time to come back has failed, whatever a longer hold would have shown.
-      [...unsettled, ...(program.outcome === 'gone' ? [] : this.#releasedEarly)].some((earlier) =>
-        all.some((one) => programKey(one) === programKey(earlier))
-          ? programKey(program) === programKey(earlier)
-          : // It has since been seen on a node of another version.
-            mayBeSameProgram(program, earlier),
-      );
-    return (felt) =>
-      this.#observer
-        .between(
-          at,
-          until,
-          felt.filter(({ lost }) => lost !== 0).map(({ master }) => master),
-        )
-        .map((program, _, all) => (isCutShort(program, all) ? { ...program, cutShort: true } : program));
+    return (felt) => {
+      const lossy = felt.filter(({ lost }) => lost !== 0).map(({ master }) => master);
+      return all
+        .map((program) => {
+          const impact = judge(program, { at, until, lossy });
+          // One that had all its time to come back has failed, whatever a longer hold would have shown.
+          const isCutShort =
+            isAmong(unsettled, program, all) ||
+            (isAmong(this.#releasedEarly, program, all) && impact.outcome !== 'gone');
+          return isCutShort && wasObserved(impact) ? { ...impact, cutShort: true } : impact;
+        })
+        .sort(worstFirst);
+    };
   }
 
   stop(): void {
-    this.#observer.stop();
+    for (const observer of this.#observers) observer.stop();
   }
+
+  #evidence(isWary = false): ProgramEvidence[] {
+    return this.#observers.flatMap((observer) => observer.evidence(isWary));
+  }
+
+  /** @returns the programs for which the wait ended too early */
+  async #awaitReturn({ signal, report }: Progress): Promise<ProgramEvidence[]> {
+    const { deadline, exited } = this.#options;
+    const { holdMs } = this.#plan;
+    const begun = Date.now();
+    const limitMs = Math.max(MIN_RETURN_MS, this.#wereHeld ? Math.min(holdMs, USUAL_HOLD_MS) : holdMs);
+    const lastMoment = (deadline?.at ?? Number.POSITIVE_INFINITY) - FINISH_MS;
+    const calmMs = Math.max(...this.#observers.map((observer) => observer.calmMs));
+    for (let calmSince = begun; ; await sleep(100)) {
+      const [all, now] = [this.#evidence(true), Date.now()];
+      // A program may also stop after it has come back, for example when the old master returns.
+      const behind = all.filter((one) => isBehind(one) || one.silentWork !== undefined);
+      const due = all.filter(hasWorkDue);
+      const names = namesOf([...new Set([...behind, ...due])]);
+      if (names) calmSince = now;
+      else if (now - calmSince >= calmMs || !all.some(({ work }) => work.length > 0)) return [];
+      // Irregular work gets the time that it takes to tell its absence from chance.
+      const allowedMs = exited?.aborted ? 2 * calmMs : Math.max(limitMs, due.length > 0 ? MAX_OVERDUE_MS : 0);
+      if (now - begun >= allowedMs) return [];
+      // Right after the recovery, even a program that seems to work may be about to fail.
+      if (signal.aborted || now >= lastMoment) return now - begun < calmMs ? all : behind;
+      if (names) report(text('Waiting for your programs to come back: {0}', names));
+    }
+  }
+}
+
+/** Whether a program is one of those that were noted earlier. It may since have been seen on a node of another version. */
+function isAmong(
+  earlier: readonly ProgramEvidence[],
+  { facts }: ProgramEvidence,
+  all: readonly ProgramEvidence[],
+): boolean {
+  return earlier.some(({ facts: then }) => {
+    const isStillListed = all.some((one) => programKey(one.facts) === programKey(then));
+    return (
+      then.via === facts.via &&
+      (isStillListed ? programKey(facts) === programKey(then) : mayBeSameProgram(facts, then))
+    );
+  });
 }

@@ -1,7 +1,7 @@
-import type { DrillDeadline } from '../../domain/drill/deadline';
 import type { OldConnections } from '../../domain/programs/old-connections';
 import type { MasterEndpoint } from '../programs/master-endpoint';
-import { ForwardedPrograms, type WatchedFault } from './forwarded-programs';
+import type { WatchedFault } from './drill-programs';
+import { ForwardedPrograms } from './forwarded-programs';
 
 /** An endpoint whose programs a drill is to judge. */
 export interface DrilledEndpoint {
@@ -18,12 +18,8 @@ export class EndpointPrograms extends ForwardedPrograms {
   readonly #oldConnections: { readonly usual: OldConnections; readonly drilled: OldConnections };
   readonly #victim: string;
 
-  constructor(
-    { endpoint, exited, oldConnections = endpoint.oldConnections }: DrilledEndpoint,
-    plan: WatchedFault,
-    deadline?: DrillDeadline,
-  ) {
-    super({ traffic: endpoint.traffic, via: 'endpoint', exited }, plan, deadline);
+  constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
+    super(endpoint.traffic, 'endpoint', plan);
     this.#endpoint = endpoint;
     this.#oldConnections = { usual: endpoint.oldConnections, drilled: oldConnections };
     this.#victim = plan.victim.name;

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../domain/failure';
 import { type ListedClient, parseClientList } from '../../domain/parse/client-list';
-import { identityOf, isProgram } from '../../domain/programs/program-log';
+import { identityOf } from '../../domain/programs/program-identity';
+import { isProgram } from '../../domain/programs/program-log';
 import type { TrafficLog } from '../../domain/programs/traffic-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { dataNodes, observedRole } from '../../domain/topology';

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../domain/failure';
-import type { ConnectionListener } from '../../domain/programs/exchange';
+import { LATE_REPLY_MS } from '../../domain/programs/exchange';
 import { MasterFollower } from '../../domain/programs/follow-masters';
 import type { Naming } from '../../domain/programs/program-traffic';
-import { LATE_REPLY_MS, type TrafficLog } from '../../domain/programs/traffic-log';
+import type { TrafficLog } from '../../domain/programs/traffic-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { hostOf, observedRole } from '../../domain/topology';
@@ -17,16 +17,6 @@ const NO_ROUTE_MS = 3000;
 
 /** A frozen node accepts connections, but completes no handshake. It is the client that has to give up. ms */
 const HANDSHAKE_MS = 3_600_000;
-
-/** What a program asks the sentinels is no work. */
-const UNHEARD: ConnectionListener = {
-  onCommand() {},
-  onReply() {},
-  onUnknown() {},
-  onClientEnd() {},
-  onServerEnd() {},
-  onClose() {},
-};
 
 /** It may still be joining its topology. */
 export type ForwardedNode = Omit<NodeSnapshot, 'answer'>;
@@ -146,7 +136,7 @@ export class NodeForwarders {
         nodeBehind: (port) => this.#nodeBehind(port),
       },
       connect: () => this.#connect(node),
-      onConnection: (connection) => (isSentinel ? UNHEARD : traffic.open(connection)),
+      onConnection: (connection) => (isSentinel ? traffic.options.openSentinel() : traffic.open(connection)),
       onError: (error) => this.#monitor.log.debug(`forwarder of ${node.name}: ${errorMessage(error)}`),
       // An engine closes the connections to a published port when it disconnects the container.
       hidesEndOf: (name) => {

@@ -7,6 +7,11 @@ type Layout =
   | 'none'
   | 'countAt1'
   | 'countAt2'
+  | 'queues'
+  | 'move'
+  | 'timeoutFirst'
+  | 'select'
+  | 'wait'
   | 'streams'
   | 'series'
   | 'client'
@@ -21,11 +26,16 @@ const LAYOUTS: ReadonlyMap<string, Layout> = new Map([
   ...layouts('none', 'acl asking auth bgrewriteaof bgsave command commandlog config dbsize debug'),
   ...layouts('none', 'discard echo exec failover flushall flushdb function info keys lastsave latency'),
   ...layouts('none', 'lolwut migrate module monitor multi ping psync pubsub quit randomkey readonly'),
-  ...layouts('none', 'readwrite replconf replicaof reset role save scan script select sentinel shutdown'),
-  ...layouts('none', 'slaveof slowlog swapdb sync time unwatch wait waitaof'),
+  ...layouts('none', 'readwrite replconf replicaof reset role save scan script sentinel shutdown'),
+  ...layouts('none', 'slaveof slowlog swapdb sync time unwatch'),
   ...layouts(2, 'bitop memory object xgroup xinfo'),
   ...layouts('countAt1', 'lmpop msetex sintercard zdiff zinter zintercard zmpop zunion'),
-  ...layouts('countAt2', 'blmpop bzmpop eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
+  ...layouts('countAt2', 'eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
+  ...layouts('queues', 'blpop brpop bzpopmax bzpopmin'),
+  ...layouts('move', 'blmove brpoplpush'),
+  ...layouts('timeoutFirst', 'blmpop bzmpop'),
+  ...layouts('select', 'select'),
+  ...layouts('wait', 'wait waitaof'),
   ...layouts('streams', 'xread xreadgroup'),
   ...layouts('series', 'ts.read'),
   ...layouts('client', 'client'),
@@ -38,6 +48,9 @@ export class CommandSummary implements ForwardedCommand {
   readonly name: string;
   key: string | undefined;
   blocks: boolean;
+  blockMs: number | undefined;
+  database: number | undefined;
+  replicas: number | undefined;
   clientName: string | undefined;
   library: string | undefined;
   libraryVersion: string | undefined;
@@ -61,7 +74,7 @@ export class CommandSummary implements ForwardedCommand {
     this.#layout = layout;
     if (typeof layout === 'number') this.#next = layout;
     else if (layout === 'none') this.#next = 0;
-    else this.#next = layout === 'countAt2' || layout === 'hello' ? 2 : 1;
+    else this.#next = layout === 'countAt2' || layout === 'hello' || this.name === 'waitaof' ? 2 : 1;
   }
 
   /** Other arguments are not even decoded. */
@@ -86,6 +99,11 @@ export class CommandSummary implements ForwardedCommand {
       this.subcommand = word.toLowerCase();
       return 0;
     }
+    if (layout === 'select' || layout === 'wait') {
+      this[layout === 'select' ? 'database' : 'replicas'] = Number(word) || 0;
+      return 0;
+    }
+    if (layout === 'queues' || layout === 'move' || layout === 'timeoutFirst') return this.#readQueue(word);
     if (layout === 'series') return this.#readSeriesOption(word);
     if (layout === 'streams') return this.#readStreamOption(word.toLowerCase());
     if (layout === 'client' || layout === 'hello') return this.#readClientOption(word);
@@ -93,7 +111,20 @@ export class CommandSummary implements ForwardedCommand {
     return Number(word) > 0 ? 1 : 0;
   }
 
+  /** Workers change the order of their queues, so the first in the alphabet stands for all. */
+  #readQueue(word: string): number {
+    const left = this.argumentCount - this.#next;
+    if (this.#layout === 'timeoutFirst' || left === 0) {
+      this.blockMs = Number(word) * 1000 || 0;
+      this.#keyword = 'key';
+      return left === 0 ? 0 : 2;
+    }
+    if (this.key === undefined || word < this.key) this.key = word;
+    return this.#layout === 'move' ? left : 1;
+  }
+
   #readStreamOption(option: string): number {
+    if (this.blocks) this.blockMs ??= Number(option) || 0;
     if (option === 'streams') this.#keyword = 'key';
     if (option === 'block') this.blocks = true;
     return option === 'group' ? 3 : 1;

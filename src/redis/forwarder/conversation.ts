@@ -32,6 +32,7 @@ export class Conversation {
   readonly #commands = new CommandScanner((command) => this.#onCommand(command));
   readonly #replies = new ReplyScanner({
     expectsPushes: () => !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestName)),
+    expectsCount: () => this.oldest?.replicas !== undefined,
     onFrameStart: (type) => this.#onFrameStart(type),
     onFrame: (frame) => this.#onFrame(frame),
   });
@@ -158,12 +159,12 @@ export class Conversation {
     this.#onFrameEnd?.(this.#replies.position, isReply ? oldest : undefined);
   }
 
-  #takeReply({ type, code, word, isNull }: Readonly<Frame>): void {
+  #takeReply({ type, code, word, isNull, count }: Readonly<Frame>): void {
     if (type === '-' || type === '!') this.#answer('error', code);
     else if (word === 'QUEUED' && type === '+') this.#answer('queued');
     else {
       this.#applyState(this.#oldestName, type);
-      this.#answer(isNull ? 'null' : 'value', code);
+      this.#answer(isNull ? 'null' : 'value', code, count);
     }
   }
 
@@ -199,7 +200,7 @@ export class Conversation {
     }
   }
 
-  #answer(kind: ForwardedReply['kind'], code?: string): void {
+  #answer(kind: ForwardedReply['kind'], code?: string, count?: number): void {
     const command = this.#waiting[this.#head];
     if (!command) throw new ProtocolError('the server sent a reply to no command');
     this.#confirmed = 0;
@@ -207,10 +208,16 @@ export class Conversation {
       this.#waiting = this.#waiting.slice(this.#head);
       this.#head = 0;
     }
-    this.#report(command, kind, code);
+    this.#report(command, kind, code, count);
   }
 
-  #report(command: CommandSummary, kind: ForwardedReply['kind'], code?: string): void {
-    this.#listener.onReply(command, { kind, code, isSubscribed: this.#isSubscribed, at: this.#now });
+  #report(command: CommandSummary, kind: ForwardedReply['kind'], code?: string, replicas?: number): void {
+    this.#listener.onReply(command, {
+      kind,
+      code,
+      replicas,
+      isSubscribed: this.#isSubscribed,
+      at: this.#now,
+    });
   }
 }

@@ -49,7 +49,10 @@ export class Link {
     // Without a translation, writing comes first, so that the other side works while the bytes are read here.
     client.on('data', (chunk: Buffer) => {
       const bytes = commands?.translate(chunk, Date.now()) ?? chunk;
-      if (server.writable && !server.write(bytes, releaseOf(bytes))) client.pause();
+      if (server.writable && !server.write(bytes, releaseOf(bytes))) {
+        client.pause();
+        this.#listener.onPause?.(true);
+      }
       if (!commands) this.#conversation.fromClient(chunk, Date.now());
     });
     server.on('data', (chunk: Buffer) => {
@@ -57,7 +60,10 @@ export class Link {
       if (client.writable && !client.write(bytes, releaseOf(bytes))) server.pause();
       if (!translator) this.#conversation.fromServer(chunk, Date.now());
     });
-    server.on('drain', () => client.resume());
+    server.on('drain', () => {
+      this.#listener.onPause?.(false);
+      client.resume();
+    });
     client.on('drain', () => server.resume());
     client.on('end', () => {
       this.#noteClientEnd();

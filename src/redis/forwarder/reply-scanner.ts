@@ -9,13 +9,15 @@ export interface Frame {
   code: string | undefined;
   /** The beginning of a status, or the first element if it may name a kind of push. */
   word: string | undefined;
-  /** The last integer among the elements of a push: the number of subscriptions. */
+  /** The last integer among the elements of a push or of the reply to WAIT: the number of subscriptions or replicas. */
   count: number;
 }
 
 export interface FrameHandler {
   /** Whether the first element of an array has to be read, because the array may be a push of RESP2. */
   expectsPushes(): boolean;
+  /** Whether the frame will be the reply to WAIT or WAITAOF. */
+  expectsCount(): boolean;
   /** Called with the first byte of each frame, which may be followed by something other than RESP. */
   onFrameStart(type: string): void;
   onFrame(frame: Readonly<Frame>): void;
@@ -60,7 +62,7 @@ export class ReplyScanner extends Tokenizer {
         if (depth <= 1) frame.code ??= errorCode(statusOf(bytes, start, end));
         break;
       case ':':
-        if (depth === 1 && frame.word?.endsWith('subscribe'))
+        if ((depth === 1 && frame.word?.endsWith('subscribe')) || this.#handler.expectsCount())
           frame.count = parseInteger(bytes, start + 1, end);
         break;
       case '_':

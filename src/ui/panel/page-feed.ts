@@ -6,7 +6,7 @@ import type { Finding } from '../../domain/findings/rule';
 import type { OutagePeriod } from '../../domain/history/outage-log';
 import type { HistoryData } from '../../domain/history/replication-history';
 import type { MigrationEnd, MigrationProgress } from '../../domain/migration/migration-progress';
-import type { ConnectedProgram } from '../../domain/programs/program-log';
+import type { ConnectedProgram } from '../../domain/programs/program-identity';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { render, type Text } from '../../domain/text';
 import { MAX_ENTRIES } from '../../domain/timeline/timeline';

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isStranded, programsBehind, stuckConnections } from '../../../src/domain/programs/judge-traffic';
-import { END, FAULT, scene, TAKEOVER } from './traffic-scene';
+import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 describe('in a cluster', () => {
   /** The key `b` is on the master that fails, and `a` on `other`. */
@@ -35,7 +34,8 @@ describe('in a cluster', () => {
     fail();
     transact(connect('other'), 31_000, 'MOVED');
     takeOver();
-    transact(connect(), 36_000);
+    const heir = connect();
+    for (let at = 36_000; at < END; at += 250) transact(heir, at);
     expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5750, node: 'new' });
   });
 
@@ -80,9 +80,9 @@ test('a replaced master serves reads again once it is a replica', () => {
   fail();
   takeOver();
   reader.call('get a', 36_000);
-  expect(log.programs.map((program) => isStranded(log, program, 37_000))).toEqual([true]);
+  expect(programsBehind(log, 37_000)).toHaveLength(1);
   log.reinstate('old', 38_000);
-  reader.call('get a', 38_000);
+  reader.goOn('get a', 38_000);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 7750, node: 'old' });
 });
 
@@ -94,10 +94,9 @@ test('a handshake that hangs counts as waiting, but only until the program works
   for (const client of [abandoned, hanging]) client.send('hello', 30_250);
   abandoned.onClientEnd(31_250);
   takeOver();
-  const stuck = (): number =>
-    log.programs.flatMap((program) => stuckConnections(log, program, 36_000)).length;
+  const stuck = (): number => programsBehind(log, 36_000).flatMap(({ waits }) => waits).length;
   expect(stuck()).toBe(1);
-  connect().call('incr visits', 35_250);
+  connect().goOn('incr visits', 35_250);
   expect(stuck()).toBe(0);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5000 });
 });
@@ -110,7 +109,7 @@ test('a program that does not dial a master that is down waits from when its wor
   before.onClientEnd(FAULT);
   fail();
   takeOver();
-  connect().call('incr visits', 35_250);
+  connect().goOn('incr visits', 35_250);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5000 });
 });
 
@@ -132,6 +131,6 @@ test.each([
   fail();
   first.onServerEnd(FAULT);
   takeOver();
-  connect().repeat(next, 40_000);
+  connect().goOn(next, 39_250);
   expect(verdict()).toMatchObject({ name: 'worker', verdict: expected });
 });

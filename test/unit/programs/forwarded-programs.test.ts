@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NEVER } from '../../../src/domain/operation-context';
 import { programVerdict } from '../../../src/domain/programs/program-impact';
-import { ForwardedPrograms, type WatchedFault } from '../../../src/operations/drill/forwarded-programs';
+import { DrillPrograms, type WatchedFault } from '../../../src/operations/drill/drill-programs';
+import { ForwardedPrograms } from '../../../src/operations/drill/forwarded-programs';
 import { FAULT, scene, TAKEOVER } from './traffic-scene';
 
 const HOLD_MS = 8000;
@@ -14,11 +15,13 @@ afterEach(() => void vi.useRealTimers());
 /** A drill that kills `old`, with a program that has been writing to this node. */
 function drill(node: string) {
   const { log, connect, takeOver } = scene();
-  const plan = { victim: { name: 'old' }, holdMs: HOLD_MS, fault: 'kill', rescue: { kind: 'failover' } };
-  const watch = new ForwardedPrograms(
-    { traffic: log, via: 'forwarder', exited: undefined },
-    plan as WatchedFault,
-  );
+  const plan = {
+    victim: { name: 'old' },
+    holdMs: HOLD_MS,
+    fault: 'kill',
+    rescue: { kind: 'failover' },
+  } as WatchedFault;
+  const watch = new DrillPrograms(new ForwardedPrograms(log, 'forwarder', plan), plan);
   const client = connect(node);
   client.repeat('incr visits', FAULT);
   const undo = (heldMs?: number): void => {
@@ -30,7 +33,7 @@ function drill(node: string) {
   const verdict = async (at: number) => {
     vi.setSystemTime(at);
     const report = () => void vi.setSystemTime(Date.now() + 10_000);
-    const [impact] = (await watch.judged(FAULT, { signal: NEVER, report }))(false);
+    const [impact] = (await watch.settled(FAULT, { signal: NEVER, report }))([]);
     return impact && { ...impact, verdict: programVerdict(impact) };
   };
   return { log, connect, takeOver, watch, client, undo, verdict };
@@ -47,8 +50,8 @@ test.each([
     if (isTurnedAway) log.turnAway('old');
     takeOver();
     undo(HOLD_MS);
-    client.call('incr visits', UNDONE + 1000);
-    expect(await verdict(UNDONE + 1000)).toMatchObject(expected);
+    client.repeat('incr visits', UNDONE + 1750);
+    expect(await verdict(UNDONE + 1750)).toMatchObject(expected);
   },
 );
 
@@ -66,7 +69,7 @@ test('a program that comes back and then stops does not pass', async () => {
   const { connect, takeOver, watch, undo, verdict } = drill('old');
   await watch.beforeFault();
   takeOver();
-  connect().call('incr visits', UNDONE);
+  connect().repeat('incr visits', UNDONE);
   undo(0);
   expect(await verdict(UNDONE + 5000)).toMatchObject({ verdict: 'unknown', missingWork: ['INCR visits'] });
 });
@@ -76,14 +79,14 @@ test('a program does not pass if the fault ended before it had moved, and was ne
   await watch.beforeFault();
   takeOver();
   undo();
-  connect().call('incr visits', UNDONE + 1000);
-  expect(await verdict(UNDONE + 1000)).toMatchObject({ verdict: 'unknown', cutShort: true });
+  connect().repeat('incr visits', UNDONE + 1750);
+  expect(await verdict(UNDONE + 1750)).toMatchObject({ verdict: 'unknown', cutShort: true });
 });
 
 test('the fault waits for regular work that is late, and then expects it back', async () => {
   const { log, connect, watch, client } = drill('old');
   connect().send('blpop jobs', FAULT);
-  vi.setSystemTime(FAULT + 2000);
+  vi.setSystemTime(FAULT + 3000);
   setImmediate(() => client.call('incr visits', Date.now()));
   await watch.seeWorking(NEVER);
   await watch.beforeFault();

@@ -1,8 +1,9 @@
 import type { CommandCount, ListedClient } from '../../../src/domain/parse/client-list';
 import type { DroppedWrites } from '../../../src/domain/programs/dropped-writes';
-import { programImpacts } from '../../../src/domain/programs/judge-programs';
-import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
+import { type JudgedPeriod, judge } from '../../../src/domain/programs/judge';
+import { type ProgramImpact, worstFirst } from '../../../src/domain/programs/program-impact';
 import { ProgramLog } from '../../../src/domain/programs/program-log';
+import { sampledEvidence } from '../../../src/domain/programs/sampled-evidence';
 import type { Period } from '../../../src/domain/programs/sampled-workloads';
 
 export const AT = 1_000_000;
@@ -65,17 +66,19 @@ export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | 
   return log;
 }
 
-export const impactsOf = (
+export function impactsOf(
   log: ProgramLog,
   shards: Readonly<Record<string, number>> = {},
-  { dropped = [], ...period }: Partial<Period> & { readonly dropped?: readonly DroppedWrites[] } = {},
-): ProgramImpact[] =>
-  programImpacts(log.records, dropped, {
-    at: AT,
-    until: AT + 10_000,
-    shardOf: (node) => shards[node] ?? 0,
-    ...period,
-  });
+  {
+    dropped = [],
+    ...more
+  }: Partial<Period & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
+): ProgramImpact[] {
+  const period = { at: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
+  return sampledEvidence(log, dropped, period)
+    .map((program) => judge(program, period))
+    .sort(worstFirst);
+}
 
 /** Ten commands a second since the beginning. */
 export const sent = (ms: number, from = -2000) => Math.max(0, Math.round((ms - from) / 100));

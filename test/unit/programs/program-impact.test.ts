@@ -26,7 +26,16 @@ describe('a program whose master is replaced', () => {
     expect(api).toMatchObject({ outcome: 'back', node: 'b', silentMs: 4375, fromMs: -250 });
     expect(
       programRow(api as ProgramImpact).map((cell) => (typeof cell === 'string' ? cell : render(cell))),
-    ).toEqual(['api', '1 · ioredis 6.0.0 · from 10.0.0.9', '10 per second', '4.4 s', '0', 'back on b', '']);
+    ).toEqual([
+      'api',
+      '1 · ioredis 6.0.0 · from 10.0.0.9',
+      '10 per second',
+      '4.4 s',
+      '0',
+      'back on b',
+      '',
+      '',
+    ]);
     expect(render(programsOutcome([api as ProgramImpact]))).toBe(
       'api came back after 4.4 s and lost no writes.',
     );

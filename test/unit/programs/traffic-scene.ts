@@ -1,10 +1,14 @@
 import { expect } from 'vitest';
 import type { ForwardedCommand, ForwardedReply } from '../../../src/domain/programs/exchange';
-import { judgeTraffic } from '../../../src/domain/programs/judge-traffic';
+import { forwardedEvidence } from '../../../src/domain/programs/forwarded-evidence';
+import { isBehind, judge } from '../../../src/domain/programs/judge';
 import { isProgramImpact, programVerdict } from '../../../src/domain/programs/program-impact';
 import { TrafficLog } from '../../../src/domain/programs/traffic-log';
 
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
+
+export const programsBehind = (log: TrafficLog, now: number) =>
+  forwardedEvidence(log, 'forwarder', now).filter(isBehind);
 
 /** One program whose connections are forwarded, and whose master `old` is replaced by `new`. */
 export function scene() {
@@ -38,12 +42,17 @@ export function scene() {
       for (const i of [3, 2, 1, 0]) call(line, until - i * everyMs);
     };
     if (clientName) call('client', 0);
-    return { ...listener, send, answer, call, repeat };
+    /** Works from then to the end. */
+    const goOn = (line: string, from: number, everyMs = 250): void => {
+      for (let at = from; at <= END; at += everyMs) call(line, at);
+    };
+    return Object.assign(listener, { send, answer, call, repeat, goOn });
   };
   const verdict = () => {
     log.endFault(END);
-    const period = { via: 'forwarder' as const, at: FAULT, until: END, hung: false, isLossy: false };
-    const [impact] = log.programs.map((program) => judgeTraffic(log, program, period));
+    const [impact] = forwardedEvidence(log, 'forwarder', END).map((one) =>
+      judge(one, { at: FAULT, until: END }),
+    );
     expect(isProgramImpact(JSON.parse(JSON.stringify(impact)))).toBe(true);
     return impact && { ...impact, verdict: programVerdict(impact) };
   };

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { plainPrograms } from '../../../src/cli/plain-programs';
-import { programsBehind } from '../../../src/domain/programs/judge-traffic';
 import { programAdvice } from '../../../src/domain/programs/program-advice';
-import { END, FAULT, scene, TAKEOVER } from './traffic-scene';
+import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 test('a program with a connection for each request survives, and waits from its first failed one', () => {
   const { log, connect, fail, takeOver, verdict } = scene();
@@ -17,7 +16,7 @@ test('a program with a connection for each request survives, and waits from its 
   fail();
   log.turnAway();
   takeOver();
-  request(35_150);
+  for (let at = 35_150; at < END; at += 250) request(at);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5000 });
 });
 
@@ -28,7 +27,7 @@ test('a quiet program is not blamed for the time in which it had nothing to send
   fail();
   client.onServerEnd(FAULT);
   takeOver();
-  connect().call('incr visits', 35_700);
+  connect().goOn('incr visits', 35_700, 6700);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 0, pauseMs: 6700 });
 });
 
@@ -43,7 +42,7 @@ test.each([
   for (const consumer of consumers) consumer.send('blpop mail:1', 29_000);
   fail();
   takeOver();
-  connect().repeat('rpush mail', 40_000);
+  connect().goOn('rpush mail', 39_250);
   for (let i = 0; i < back; i++) connect().send('blpop mail:1', 36_000);
   for (const client of [producer, ...consumers]) client.onClientEnd(41_000);
   const impact = verdict();
@@ -59,9 +58,9 @@ test('replies on a connection that a program has left do not prolong its interru
   left.onClientEnd(32_250);
   takeOver();
   const client = connect();
-  client.call('incr visits', 35_250);
+  for (let at = 35_250; at < 50_000; at += 250) client.call('incr visits', at);
   left.answer(50_000);
-  client.call('incr visits', 50_250);
+  client.goOn('incr visits', 50_250);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5000, lostWrites: 0 });
 });
 
@@ -122,26 +121,29 @@ test.each([
   takeOver();
   const client = connect();
   client.call('evalsha', 36_000, { code: 'NOSCRIPT' });
-  client.call(next, 36_001);
+  client.goOn(next, 36_001);
   expect(verdict()).toMatchObject({
     verdict: expected,
     refusals: [{ node: 'new', code: 'NOSCRIPT', times: 1 }],
   });
 });
 
-test.each(['writes stay away', 'a connection cannot be followed'])('the verdict is unknown if %s', (why) => {
+test.each([
+  ['writes stay away', 'failed'],
+  ['a connection cannot be followed', 'unknown'],
+])('if reads return and %s, the verdict is %s', (why, expected) => {
   const { connect, fail, takeOver, verdict } = scene();
   const before = connect();
   for (const line of ['get a', 'incr a']) before.repeat(line, FAULT);
   fail();
   takeOver();
   const after = connect();
-  after.call('get a', 36_000);
+  after.goOn('get a', 36_000);
   if (why !== 'writes stay away') {
-    after.call('incr a', 36_000);
+    after.goOn('incr a', 36_000);
     after.onUnknown('');
   }
-  expect(verdict()?.verdict).toBe('unknown');
+  expect(verdict()?.verdict).toBe(expected);
 });
 
 test('commands at the start of a program are no steady traffic', () => {
@@ -162,7 +164,7 @@ test('a program without a client name is labeled by its command, and recognized 
   fail();
   takeOver();
   client.call('incr _kombu.binding', 36_000);
-  connect().call('incr _kombu.binding', 37_000);
+  connect().goOn('incr _kombu.binding', 37_000);
   const impacts = [verdict() ?? []].flat().map((one) => ({ ...one, lostCommands: [] }));
   const [plain] = plainPrograms(impacts, 'sentinel');
   expect(plain).toMatchObject({ name: '', label: 'shop' });
@@ -185,7 +187,7 @@ describe('after a planned failover, on the old master', () => {
     reader.repeat('get a', FAULT, 3000);
     all.connect().call('subscribe news', 1000, { isSubscribed: true });
     handOver(all);
-    reader.call('get a', TAKEOVER + 100);
+    reader.goOn('get a', TAKEOVER + 100, 3000);
     expect(all.verdict()).toMatchObject({ verdict: 'survived', silentMs: 0 });
   });
 

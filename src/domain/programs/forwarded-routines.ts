@@ -1,0 +1,216 @@
+import { getOrCreate } from '../cache';
+import { keyName, patternOf, stemOf } from '../cluster-check/key-names';
+import type { ForwardedCommand, ForwardedReply } from './exchange';
+import { needsWatching, REGULAR_BURSTS, Rhythm } from './rhythm';
+import { type Recovery, Routine } from './routine';
+import type { Workload } from './workload';
+
+/** Keys need not have a pattern. Beyond these limits, they are counted with their command. */
+const [MAX_GROUPS, MAX_PATTERNS, MAX_CACHED_KEYS] = [200, 30, 5000];
+
+/** A rare pattern that has not come for this long makes room for others. ms */
+const STALE_MS = 2000;
+
+/** A few different commands in a row are a program's start rather than work on keys without a pattern. */
+const MIN_ASSORTED_BURSTS = 10;
+
+/** An empty queue, or a transaction that lost a race, is no sign of trouble. */
+const MAY_BE_EMPTY = /pop|move|xread|exec|eval|fcall/;
+
+/** Such as `RPUSH jobs:*`. */
+export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'key'>): string =>
+  [keyName(name).toUpperCase(), ...(key === undefined ? [] : [patternOf(keyName(key))])].join(' ');
+
+/** A routine whose commands and replies are seen. */
+export class ForwardedRoutine extends Routine {
+  /** The routines of the connection that last carried it. */
+  companions: ReadonlyMap<ForwardedRoutine, number> = new Map();
+  /** How many connections carried it when the fault began. */
+  connectionsBefore = 0;
+  /** Whether it has only ever written what a read had missed, and so ends when its cache is warm. */
+  fillsCache = true;
+
+  constructor(
+    label: string,
+    readonly workload: Workload,
+    /** The same for the routines with this command, database and prefix, on all shards. */
+    readonly family: string,
+    readonly pattern: string,
+  ) {
+    super(label, workload.waits ? 'blocking' : 'command', workload.shard);
+  }
+}
+
+/** The routines of one family on one shard. */
+interface Group {
+  readonly patterns: Map<string, ForwardedRoutine>;
+  /** Stands for all of its patterns that are too rare by themselves. */
+  readonly assorted: ForwardedRoutine;
+  prunedAt: number;
+}
+
+/** Sorts the commands of one program by name and key pattern. Times are in ms since 1970. */
+export class ForwardedRoutines {
+  /** When its first command was answered. */
+  since = Number.POSITIVE_INFINITY;
+  readonly #groups = new Map<string, Group>();
+  readonly #shapes = new Map<string, { readonly pattern: string; readonly stem: string }>();
+  /** By key pattern: how many reads found nothing, and were not followed by a write. */
+  readonly #misses = new Map<string, number>();
+  readonly #recoveries = new Map<number | undefined, Recovery>();
+  #faultAt: number | undefined;
+
+  /** Those that are judged. Rare patterns are left to their group if it has others, so that no single key is named. */
+  get all(): ForwardedRoutine[] {
+    return [...this.#groups.values()].flatMap(({ patterns, assorted }) => {
+      const regular = [...patterns.values()].filter(({ usual }) => usual);
+      const hasFewRare = patterns.size - regular.length <= REGULAR_BURSTS && !assorted.usual;
+      return hasFewRare ? [...patterns.values()] : [...regular, assorted];
+    });
+  }
+
+  needsWatching(now: number): boolean {
+    const rhythms = [...this.#groups.values()].flatMap(({ patterns }) =>
+      [...patterns.values()].map(({ rhythm }) => rhythm),
+    );
+    return needsWatching(rhythms, now);
+  }
+
+  beginFault(at: number): void {
+    for (const { patterns, assorted } of this.#groups.values()) {
+      for (const routine of patterns.values()) routine.beginFault(at, this.since);
+      // A pattern that has had a rhythm of its own says nothing about keys that come and go.
+      const rare = [...patterns.values()].filter(
+        ({ usual, rhythm }) => !usual && rhythm.times < MIN_ASSORTED_BURSTS,
+      );
+      const isAssorted = rare.length > REGULAR_BURSTS;
+      if (isAssorted) assorted.rhythm = Rhythm.of([assorted, ...rare].map(({ rhythm }) => rhythm));
+      assorted.beginFault(at, this.since);
+      if (!isAssorted || assorted.rhythm.times < MIN_ASSORTED_BURSTS) assorted.usual = undefined;
+      else if (assorted.usual) assorted.usual = { ...assorted.usual, isSteady: false };
+    }
+    this.#faultAt = at;
+  }
+
+  /** The routine by which a command is judged. */
+  of(command: ForwardedCommand, workload: Workload, database: number): ForwardedRoutine {
+    const [own, assorted] = this.#find(command, workload, database);
+    return !own.usual && assorted.usual ? assorted : own;
+  }
+
+  /**
+   * Takes in a reply of a node that clients should use.
+   * @returns the routines that it counts for, its own first
+   */
+  add(
+    command: ForwardedCommand,
+    { kind, code, at: repliedAt }: ForwardedReply,
+    workload: Workload,
+    { node, database }: { readonly node: string; readonly database: number },
+    recoveredAt: number,
+  ): ForwardedRoutine[] {
+    const [own, assorted] = this.#find(command, workload, database);
+    const at = workload.waits ? repliedAt : command.sentAt;
+    this.since = Math.min(this.since, at);
+    const answer = kind === 'null' && !MAY_BE_EMPTY.test(command.name) ? 'null' : 'value';
+    if (code === undefined) this.#followCache(own, assorted, answer === 'null');
+    const recovery = this.#recoveryOf(workload.shard, recoveredAt, at);
+    const routines = own === assorted || own.usual || this.#faultAt === undefined ? [own] : [own, assorted];
+    for (const routine of routines)
+      if (code === undefined) routine.serve(node, at, answer, recovery);
+      else routine.fail(node, at, code, recovery);
+    return routines;
+  }
+
+  /**
+   * Whether a routine that has not come back is still needed. Not if its cache is warm, or if the program has gone on to
+   * other keys of its family, as with sessions or a key for each minute.
+   */
+  isNeeded(routine: ForwardedRoutine, recoveredAt: number): boolean | 'perhaps' {
+    if (routine.fillsCache) return (this.#misses.get(routine.pattern) ?? 0) >= REGULAR_BURSTS && 'perhaps';
+    const relatives = [...this.#groups.values()]
+      .filter(({ assorted }) => assorted.family === routine.family)
+      .flatMap(({ patterns }) => [...patterns.values()]);
+    const hasSuccessor = relatives.some(
+      ({ usual, rhythm }) =>
+        !usual &&
+        rhythm.timesSince(recoveredAt) >= REGULAR_BURSTS &&
+        rhythm.firstAt > routine.rhythm.firstAt &&
+        rhythm.perSecond * 2 >= (routine.usual?.perSecond ?? 0),
+    );
+    if (!hasSuccessor) return true;
+    const changesKeys =
+      relatives.some(({ isKnown, usual }) => isKnown && !usual) || routine.pattern.includes('*');
+    return !changesKeys && 'perhaps';
+  }
+
+  #recoveryOf(shard: number | undefined, recoveredAt: number, at: number): Recovery {
+    const known = this.#recoveries.get(shard);
+    if (known?.at === recoveredAt) return known;
+    const recovery = { at: recoveredAt, servedAt: at };
+    if (at >= recoveredAt) this.#recoveries.set(shard, recovery);
+    return recovery;
+  }
+
+  #followCache(own: ForwardedRoutine, assorted: ForwardedRoutine, isEmpty: boolean): void {
+    const { workload, pattern } = own;
+    const misses = this.#misses.get(pattern) ?? 0;
+    if (workload.kind === 'write' && misses > 0) this.#misses.set(pattern, misses - 1);
+    else own.fillsCache = assorted.fillsCache = false;
+    if (workload.kind !== 'read' || !isEmpty) return;
+    if (this.#misses.size >= MAX_CACHED_KEYS) this.#misses.clear();
+    this.#misses.set(pattern, misses + 1);
+  }
+
+  #shapeOf(key: string | undefined): { readonly pattern: string; readonly stem: string } {
+    if (key === undefined) return { pattern: '', stem: '' };
+    if (this.#shapes.size >= MAX_CACHED_KEYS) this.#shapes.clear();
+    // Most keys differ only in a number, and finding a pattern costs more than forwarding a command.
+    return getOrCreate(this.#shapes, key.replace(/\d\d+/g, '00'), () => {
+      const stem = stemOf(keyName(key));
+      return { pattern: patternOf(keyName(key)), stem: stem.endsWith('*') ? stem : '*' };
+    });
+  }
+
+  #find(
+    { name, key, sentAt }: ForwardedCommand,
+    workload: Workload,
+    database: number,
+  ): [own: ForwardedRoutine, assorted: ForwardedRoutine] {
+    const { pattern, stem } = this.#shapeOf(key);
+    // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
+    const verb = `${workload.kind} ${workload.kind === 'script' ? '' : name} ${database}`;
+    const create = (family: string, keys: string): ForwardedRoutine => {
+      const words = [keyName(name).toUpperCase(), keys, database > 0 && `(database ${database})`];
+      const routine = new ForwardedRoutine(words.filter(Boolean).join(' '), workload, family, keys);
+      if (this.#faultAt !== undefined) routine.beginFault(this.#faultAt, this.since);
+      return routine;
+    };
+    const groupOf = (keys: string): Group =>
+      getOrCreate(this.#groups, `${workload.shard} ${verb} ${keys}`, () => ({
+        patterns: new Map(),
+        assorted: create(`${verb} ${keys}`, keys),
+        prunedAt: sentAt,
+      }));
+    const group =
+      this.#groups.get(`${workload.shard} ${verb} ${stem}`) ??
+      groupOf(this.#groups.size < MAX_GROUPS ? stem : '*');
+    const { patterns, assorted } = group;
+    if (!patterns.has(pattern) && hasRoom(group, sentAt))
+      patterns.set(pattern, create(assorted.family, pattern));
+    return [patterns.get(pattern) ?? assorted, assorted];
+  }
+}
+
+/** Makes room in a full group now and then, so that work which begins late is still learned. */
+function hasRoom(group: Group, now: number): boolean {
+  const { patterns } = group;
+  if (patterns.size >= MAX_PATTERNS && now - group.prunedAt > STALE_MS) {
+    group.prunedAt = now;
+    const stale = [...patterns].filter(
+      ([, { usual, rhythm }]) => !usual && !rhythm.isGoingOn(now) && now - rhythm.lastAt > STALE_MS,
+    );
+    for (const [pattern] of stale.slice(0, MAX_PATTERNS / 2)) patterns.delete(pattern);
+  }
+  return patterns.size < MAX_PATTERNS;
+}

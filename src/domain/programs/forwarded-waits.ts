@@ -1,0 +1,132 @@
+import type { Wait } from './evidence';
+import { type ForwardedCommand, LATE_REPLY_MS } from './exchange';
+import { commandPattern, type ForwardedRoutine } from './forwarded-routines';
+import type { ProgramTraffic, TrafficConnection } from './program-traffic';
+import type { TrafficLog } from './traffic-log';
+import { SUBSCRIPTIONS } from './work-kinds';
+import type { Workload } from './workload';
+
+/** A connection that was given work this recently has not been abandoned. ms */
+const IN_USE_MS = 2000;
+
+/** A healthy node does not take this long for a reply, unless the command depends on the failed one. ms */
+const HELD_BACK_MS = 3000;
+
+/** A backlog repeats itself, so its beginning shows what is in it. */
+const MAX_COMMANDS = 200;
+
+/** Whether a routine is carried by fewer connections than before the fault. */
+export const hasFewerConnections = (
+  log: TrafficLog,
+  program: ProgramTraffic,
+  routine: ForwardedRoutine,
+): boolean =>
+  routine.connectionsBefore > 1 &&
+  [...program.connections].filter((one) => (one.routines.get(routine) ?? 0) >= log.recoveredAt).length <
+    routine.connectionsBefore;
+
+/** What waits on one connection of a program, beyond what is usual. */
+export function waitsOn(
+  log: TrafficLog,
+  program: ProgramTraffic,
+  connection: TrafficConnection,
+  now: number,
+): Wait[] {
+  const { node, waitsIn } = connection;
+  const unanswered = connection.unanswered();
+  if (log.isCurrent(connection)) return heldBack(log, connection, unanswered[0], now);
+  const overdue = unanswered
+    .slice(0, MAX_COMMANDS)
+    .filter((command) => log.kinds.blocks(command) || now - command.sentAt >= LATE_REPLY_MS);
+  const commands = overdue.filter((command) => log.kinds.kindOf(command) !== undefined);
+  const subscriptions = [...waitsIn].filter(({ kind }) => kind === SUBSCRIPTIONS);
+  const place = { on: 'oldMaster', node } as const;
+  if (commands.length + subscriptions.length === 0) {
+    // A client that has moved on may go on checking the old master. That only matters while its work is missing.
+    const stranded = [...program.workloads.values()].filter(
+      (one) => one.isExpected && one.isBehind(log.recoveredAt) && !hasClientMoved(log, program, one),
+    );
+    const since = overdue[0]?.sentAt;
+    return since === undefined
+      ? []
+      : stranded.map((one) => ({ ...place, ...exampleOf(one), since, goesOnElsewhere: false }));
+  }
+  const isInUse = now - connection.usedAt < IN_USE_MS;
+  const goesOnElsewhere = !isInUse && hasMovedOn(log, program, connection, commands, now);
+  return [
+    ...commands.map((command): Wait => {
+      const { sentAt: since, blockMs } = command;
+      const routine = log.routineOf(connection, command);
+      const [work, kind] = [
+        routine?.label ?? commandPattern(command),
+        routine?.kind ?? 'subscription',
+      ] as const;
+      return { ...place, work, kind, blockMs, since, goesOnElsewhere };
+    }),
+    ...subscriptions.map((one) => ({ ...place, ...exampleOf(one), since: 0, goesOnElsewhere })),
+  ];
+}
+
+const exampleOf = ({ example, workKind }: Workload): Pick<Wait, 'work' | 'kind' | 'blockMs'> => ({
+  work: commandPattern(example),
+  kind: workKind,
+  blockMs: example.blockMs,
+});
+
+/** Whether other work that shared a connection with this has reached the new master. */
+export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, routine: ForwardedRoutine): boolean =>
+  routine.kind === 'command' &&
+  [...routine.companions.keys()].some(
+    ({ shard, rhythm }) => shard === routine.shard && rhythm.lastAt >= recoveredAt,
+  );
+
+/** The same for all regular work of a kind. */
+export function hasClientMoved(log: TrafficLog, { routines }: ProgramTraffic, workload: Workload): boolean {
+  const own = routines.all.filter((one) => one.workload === workload && one.usual);
+  return own.length > 0 && own.every((one) => hasCompanionMoved(log, one));
+}
+
+function heldBack(
+  log: TrafficLog,
+  connection: TrafficConnection,
+  oldest: ForwardedCommand | undefined,
+  now: number,
+): Wait[] {
+  if (!oldest || log.kinds.blocks(oldest) || log.isBroken(connection.node)) return [];
+  if (now - Math.max(oldest.sentAt, log.recoveredAt) < HELD_BACK_MS) return [];
+  const [work, since] = [commandPattern(oldest), oldest.sentAt];
+  return [{ work, kind: 'command', on: 'healthyNode', node: connection.node, since, goesOnElsewhere: false }];
+}
+
+/** Whether the work that waits on an old connection is served in full on others. */
+function hasMovedOn(
+  log: TrafficLog,
+  program: ProgramTraffic,
+  connection: TrafficConnection,
+  commands: readonly ForwardedCommand[],
+  now: number,
+): boolean {
+  const current = [...program.connections].filter((one) => log.isCurrent(one));
+  const areReplaced = [...connection.waitsIn].every(
+    (workload) =>
+      current.filter((one) => one.waitedIn.has(workload)).length >= Math.max(1, workload.connectionsBefore),
+  );
+  const waiting = [
+    ...new Set(commands.flatMap((command) => log.routineOf(connection, command) ?? [])),
+  ].filter(({ kind }) => kind === 'command');
+  if (!areReplaced || waiting.length === 0) return areReplaced;
+  // A rare command need not come again. Then the other work of its connection shows where the client is.
+  const regular = [waiting, [...connection.routines.keys()]]
+    .map((routines) =>
+      routines.filter(({ usual, kind, fillsCache }) => usual && kind === 'command' && !fillsCache),
+    )
+    .find(({ length }) => length > 0);
+  return (regular ?? waiting).every((routine) => {
+    const { servedAgain, change } = routine.evidence(
+      now,
+      log.recoveredAt,
+      hasFewerConnections(log, program, routine),
+    );
+    return servedAgain !== 'never' && change !== 'slower';
+  });
+}

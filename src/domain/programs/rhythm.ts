@@ -1,0 +1,168 @@
+/** Commands that follow each other more closely count as one burst of work. ms */
+export const BURST_MS = 200;
+
+/** Work can only be regular once it has come this many times. */
+export const REGULAR_BURSTS = 3;
+
+/** The latest gaps tell the present pace. More bursts are kept to tell how reliable it is. */
+const [RECENT_GAPS, KEPT_BURSTS] = [5, 30];
+
+/** What would happen less often than this by chance is put down to the fault. */
+export const CHANCE = 0.001;
+
+/** Irregular work is too rare to judge if a silence of this length could still be chance. ms */
+export const MAX_OVERDUE_MS = 20_000;
+
+/** Gaps that differ by less than this factor come from a timer. */
+const TIMER_SPREAD = 1.2;
+
+/** Work with shorter gaps than this shows to the second when it is interrupted. ms */
+const STEADY_GAP_MS = 1000;
+
+/** After how long work is overdue that usually comes at least this often. ms */
+export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
+
+/** How regular work came before a fault. */
+export interface Usual {
+  readonly perSecond: number;
+  /** A longer silence is no chance. ms */
+  readonly overdueMs: number;
+  /** Whether it comes so often or so evenly that its gaps measure an interruption. */
+  readonly isSteady: boolean;
+}
+
+interface Burst {
+  readonly at: number;
+  count: number;
+}
+
+const gapsOf = (bursts: readonly Burst[]): number[] =>
+  bursts.slice(1).map(({ at }, i) => at - (bursts[i]?.at ?? at));
+
+/** Commands per second. The last burst only marks the end, because it may still grow. */
+function rateOf(bursts: readonly Burst[]): number {
+  const ms = (bursts.at(-1)?.at ?? 0) - (bursts[0]?.at ?? 0);
+  return ms > 0 ? (bursts.slice(0, -1).reduce((sum, { count }) => sum + count, 0) * 1000) / ms : 0;
+}
+
+/** When something has happened lately, in bounded memory. Times are in ms since 1970. */
+export class Rhythm {
+  firstAt = Number.POSITIVE_INFINITY;
+  lastAt = Number.NEGATIVE_INFINITY;
+  #bursts: Burst[] = [];
+
+  /** One rhythm with the bursts of all. */
+  static of(all: readonly Rhythm[]): Rhythm {
+    const joined = new Rhythm();
+    for (const { at, count } of all.flatMap((one) => one.#bursts).sort((a, b) => a.at - b.at))
+      joined.add(at, count);
+    return joined;
+  }
+
+  /** @returns whether a new burst begins */
+  add(at: number, count = 1): boolean {
+    this.firstAt = Math.min(this.firstAt, at);
+    this.lastAt = Math.max(this.lastAt, at);
+    const last = this.#bursts.at(-1);
+    if (last && at - last.at < BURST_MS) {
+      last.count += count;
+      return false;
+    }
+    if (this.#bursts.push({ at, count }) > KEPT_BURSTS) this.#bursts.shift();
+    return true;
+  }
+
+  /** How many bursts are kept. */
+  get times(): number {
+    return this.#bursts.length;
+  }
+
+  /** When the oldest of them began. */
+  get keptSince(): number {
+    return this.#bursts[0]?.at ?? Number.NEGATIVE_INFINITY;
+  }
+
+  get longestGapMs(): number {
+    return Math.max(0, ...this.#recentGaps);
+  }
+
+  /** The usual time between two commands. One long pause does not change it. */
+  get medianGapMs(): number {
+    const gaps = this.#recentGaps.sort((a, b) => a - b);
+    const median = gaps[Math.floor(gaps.length / 2)] ?? 0;
+    // Work that never rests is only cut into bursts.
+    return median < 2 * BURST_MS ? Math.min(median, 1000 / this.perSecond) : median;
+  }
+
+  get perSecond(): number {
+    return rateOf(this.#bursts.slice(-1 - RECENT_GAPS));
+  }
+
+  /** The rate of its slower half, which neither a busy start nor one peak raises. */
+  get sustainedPerSecond(): number {
+    const middle = Math.floor(this.times / 2);
+    return Math.min(rateOf(this.#bursts.slice(0, middle + 1)), rateOf(this.#bursts.slice(middle)));
+  }
+
+  get #recentGaps(): number[] {
+    return gapsOf(this.#bursts.slice(-1 - RECENT_GAPS));
+  }
+
+  timesSince(from: number): number {
+    return this.#bursts.filter(({ at }) => at >= from).length;
+  }
+
+  /** Its rate since then, and for how long. The first burst is left out: it has all that the client had queued. */
+  rateSince(from: number): { readonly perSecond: number; readonly forMs: number } {
+    const bursts = this.#bursts.filter(({ at }) => at >= from).slice(1);
+    return { perSecond: rateOf(bursts), forMs: (bursts.at(-1)?.at ?? 0) - (bursts[0]?.at ?? 0) };
+  }
+
+  /** Whether it has come several times, and is not overdue. */
+  isGoingOn(now: number): boolean {
+    return this.times >= REGULAR_BURSTS && now - this.lastAt <= overdueAfterMs(this.longestGapMs);
+  }
+
+  /**
+   * @param watchedSince from when on it could have come
+   * @returns undefined if it has ended, is dying down, or is too rare for its absence to mean anything
+   */
+  usualAt(now: number, watchedSince: number): Usual | undefined {
+    if (!this.isGoingOn(now)) return undefined;
+    const { times, keptSince, perSecond, longestGapMs } = this;
+    const leadMs = times < KEPT_BURSTS ? Math.min(keptSince - watchedSince, MAX_OVERDUE_MS) : 0;
+    const gaps = gapsOf(this.#bursts);
+    const longest = Math.max(...gaps);
+    const hasTimer =
+      Math.max(longest, now - this.lastAt) <= TIMER_SPREAD * Math.min(...gaps) &&
+      leadMs <= TIMER_SPREAD * longest;
+    if (hasTimer) return { perSecond, overdueMs: overdueAfterMs(longest), isSteady: true };
+    // Of work that came at random n times in a period T, none comes in a further time t with a chance of (T / (T + t))^n.
+    const byChanceMs = (now - keptSince + leadMs) * (CHANCE ** (-1 / times) - 1);
+    const isDyingDown = this.timesSince((keptSince + now) / 2) * 4 <= times && longestGapMs > STEADY_GAP_MS;
+    if (byChanceMs > MAX_OVERDUE_MS || isDyingDown) return undefined;
+    return {
+      perSecond,
+      overdueMs: Math.max(byChanceMs, overdueAfterMs(longestGapMs)),
+      isSteady: longest <= STEADY_GAP_MS && times > 2 * RECENT_GAPS,
+    };
+  }
+}
+
+/** How long work is watched before a fault, in ms: long enough to see three times what comes every second, or every two. */
+export const LEARNING_MS = { oneLoop: 3200, mixed: 6400 } as const;
+
+/** Whether the work of a program needs more watching before a fault. Commands that always come together are one loop. */
+export function needsWatching(all: readonly Rhythm[], now: number): boolean {
+  const seen = all.filter(({ times }) => times > 0);
+  const spread = (times: readonly number[]): number => Math.max(...times) - Math.min(...times);
+  const firsts = seen.map(({ firstAt }) => firstAt);
+  const isOneLoop = spread(firsts) <= BURST_MS && spread(seen.map(({ times }) => times)) <= 1;
+  // Work that has just missed its turn may have finished. A fault that began now would expect it back.
+  const isFaltering = (one: Rhythm): boolean =>
+    one.isGoingOn(now) && one.times > RECENT_GAPS && now - one.lastAt > one.longestGapMs + BURST_MS;
+  return (
+    seen.length > 0 &&
+    (now - Math.min(...firsts) < LEARNING_MS[isOneLoop ? 'oneLoop' : 'mixed'] || seen.some(isFaltering))
+  );
+}

@@ -1,0 +1,112 @@
+import type { WorkEvidence } from './evidence';
+import { type Answer, isPassing, ReplyRecord } from './reply-record';
+import { Rhythm, type Usual } from './rhythm';
+import type { WorkKind } from './work-report';
+
+/** Work is slower than before below these shares of its rate. The rate alone also depends on how busy the machine is. */
+const SLOWER = { withFewerConnections: 0.65, otherwise: 0.2 };
+
+/** How long it takes to measure a rate, ms. */
+const MEASURED_MS = 1500;
+
+/** How much later than usual steady work may come without having been held up, ms. */
+const SLACK_MS = 500;
+
+/** When a topology could serve programs again after a fault. Times are in ms since 1970. */
+export interface Recovery {
+  /** Infinite until then. */
+  readonly at: number;
+  /** When it first served this program's work on this shard again. */
+  readonly servedAt: number;
+}
+
+/**
+ * One command of a program, with one key pattern if the observer sees keys, on one shard: how it was served before a fault,
+ * and how afterwards. Times are in ms since 1970.
+ */
+export class Routine {
+  rhythm = new Rhythm();
+  readonly replies = new ReplyRecord();
+  /** Undefined unless it was regular when the fault began. */
+  usual: Usual | undefined;
+  /** Whether it had been served by then. */
+  isKnown = false;
+  node: string | undefined;
+  /** Whether it has met an error or a broken connection since it was last served. */
+  isInTrouble = false;
+  #before = { gapMs: 0, longestGapMs: 0, perSecond: 0, at: 0 };
+  #outage = { from: 0, ms: 0 };
+  /** Its highest rate since the recovery. Work that was back in full may get less for reasons of its own. */
+  #bestPerSecond = 0;
+
+  constructor(
+    public label: string,
+    readonly kind: WorkKind,
+    readonly shard: number | undefined,
+  ) {}
+
+  /** @param watchedSince when the program began to work */
+  beginFault(at: number, watchedSince: number): void {
+    const { medianGapMs: gapMs, longestGapMs, sustainedPerSecond: perSecond, times, keptSince } = this.rhythm;
+    this.usual = this.rhythm.usualAt(at, watchedSince);
+    this.isKnown = times > 0;
+    this.isInTrouble = false;
+    this.replies.beginFault(keptSince);
+    this.#before = { gapMs, longestGapMs, perSecond, at };
+    this.#outage = { from: at, ms: 0 };
+    this.#bestPerSecond = 0;
+  }
+
+  serve(node: string, at: number, answer: Answer, recovery: Recovery, count = 1): void {
+    const { lastAt } = this.rhythm;
+    this.node = node;
+    this.isInTrouble = false;
+    this.replies.answer(answer, count);
+    if (!this.rhythm.add(at, count) || !this.usual || at < recovery.at || this.kind !== 'command') return;
+    const { perSecond, forMs } = this.rhythm.rateSince(recovery.at);
+    if (forMs >= MEASURED_MS) this.#bestPerSecond = Math.max(this.#bestPerSecond, perSecond);
+    // The program's first work shows when its client was back. This only adds to that if it came clearly later.
+    const { gapMs, longestGapMs } = this.#before;
+    const limitMs = this.usual.isSteady ? longestGapMs + SLACK_MS : this.usual.overdueMs;
+    const isLate =
+      this.rhythm.timesSince(recovery.at) <= 2 && at - Math.max(lastAt, recovery.servedAt) > limitMs;
+    const ms = at - lastAt - gapMs;
+    if (isLate && ms > this.#outage.ms) this.#outage = { from: lastAt + gapMs, ms };
+  }
+
+  /** Takes in an error, which is an answer like any other if it is usual. */
+  fail(node: string, at: number, code: string, recovery: Recovery, count = 1): void {
+    this.replies.noteError(code, node, at, count, at >= recovery.at);
+    if (this.replies.isUsual(code)) this.serve(node, at, 'error', recovery, count);
+    else this.isInTrouble = true;
+  }
+
+  /** What it knows itself. Its observer adds what the program's connections show. */
+  evidence(now: number, recoveredAt: number, hasFewerConnections: boolean): WorkEvidence {
+    const { label, kind, shard, usual, node, isInTrouble, rhythm } = this;
+    const error = this.replies.newError(now);
+    const times = rhythm.timesSince(recoveredAt);
+    const dueAt = Math.max(this.#before.at, rhythm.lastAt + this.#before.gapMs);
+    return {
+      ...{ label, kind, shard, usual, node, isInTrouble, error },
+      isCertain: true,
+      servedAgain: times > 1 ? 'regularly' : rhythm.lastAt >= recoveredAt ? 'once' : 'never',
+      quietMs: now - Math.max(recoveredAt, rhythm.lastAt),
+      missedSince: Math.min(usual ? dueAt : now, error?.since ?? now),
+      change:
+        this.replies.change ?? (this.#isSlower(recoveredAt, hasFewerConnections) ? 'slower' : undefined),
+      hasClientMoved: error !== undefined && !isPassing(error.code) && error.code !== 'READONLY',
+      outage: this.#outage,
+      connectedTo: undefined,
+    };
+  }
+
+  /** One of several tasks that do the same work may have died. */
+  #isSlower(recoveredAt: number, hasFewerConnections: boolean): boolean {
+    if (!this.usual?.isSteady || this.kind !== 'command') return false;
+    if (hasFewerConnections)
+      return this.#bestPerSecond < SLOWER.withFewerConnections * this.#before.perSecond;
+    const { perSecond, forMs } = this.rhythm.rateSince(recoveredAt);
+    return forMs > 0 && Math.max(perSecond, this.#bestPerSecond) < SLOWER.otherwise * this.#before.perSecond;
+  }
+}

@@ -1,0 +1,221 @@
+import { getOrCreate } from '../cache';
+import { type ListedClient, OWN_CLIENT_NAME } from '../parse/client-list';
+import { KNOWN_WAITING } from '../parse/command-flags';
+import { isScriptCall } from '../parse/monitor';
+import { OF_OTHERS } from './blame-refusals';
+import { isActive, isConsumer } from './connection-work';
+import type { WorkEvidence } from './evidence';
+import type { Growth, NodeSample } from './node-sample';
+import type { Refusal } from './program-impact';
+import { needsWatching } from './rhythm';
+import { Routine } from './routine';
+import { isScript, isWork } from './work-kinds';
+
+/** What servers, sentinels and our own monitoring send, beside their upkeep. */
+const OF_SERVERS =
+  /^(?:replconf|p?sync|slaveof|replicaof|monitor|dbsize|lastsave|commandlog|[ps]?subscribe)\b/;
+
+/** A program whose connections show a command in this share of the samples sends it regularly. */
+const REGULAR_SHARE = 0.6;
+
+interface Sender {
+  /** How many samples before the fault showed it. */
+  samples: number;
+  lastAt: number;
+}
+
+/** The programs are named by their keys. */
+interface Counted {
+  readonly routine: Routine;
+  readonly senders: Map<string, Sender>;
+  /** Its errors since the fault that are not usual, by node and code. */
+  readonly errors: Map<string, Refusal>;
+  /** An error that it got before the fault. */
+  usualError?: string;
+}
+
+interface Shard {
+  readonly commands: Map<string, Counted>;
+  /** The programs that were active before the fault, and the number of samples of its master. */
+  readonly programs: Set<string>;
+  samples: number;
+  /** Whether its counts include commands that no connection of a program shows: those of scripts, or our own traffic. */
+  hasOtherSources: boolean;
+  servedAt?: number;
+}
+
+/** What is known about a program from its connections. */
+export interface SampledSender {
+  /** The keys under which it is listed. */
+  readonly keys: readonly string[];
+  /** Undefined if the program is not back on this shard at all. */
+  connectionsOn(shard: number): 'all' | 'fewer' | undefined;
+  /** Whether another program is known to lack work, which explains commands that nobody sends any more. */
+  isImpaired(key: string): boolean;
+}
+
+/**
+ * Follows each command in the counts of the servers. Those are exact, but have no keys and are for all clients together. The
+ * last command of each connection shows whose they are. Times are in ms since 1970.
+ */
+export class SampledRoutines {
+  /** When a replica took over, or else when the fault ended. */
+  recoveredAt = Number.POSITIVE_INFINITY;
+  readonly #shards = new Map<number, Shard>();
+  readonly #usualErrors = new Set<string>();
+  #since = Number.POSITIVE_INFINITY;
+  #hasFault = false;
+
+  needsWatching(now: number): boolean {
+    const used = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
+    return needsWatching(
+      used.flatMap(({ commands }) => [...commands.values()].map(({ routine }) => routine.rhythm)),
+      now,
+    );
+  }
+
+  beginFault(at: number): void {
+    this.#hasFault = true;
+    for (const { commands } of this.#shards.values())
+      for (const { routine } of commands.values()) routine.beginFault(at, this.#since);
+  }
+
+  /**
+   * @param wasMaster whether the node has been master since the last sample. A replica also counts what it replicates
+   * @param connected the connections of each program
+   */
+  add(
+    index: number,
+    sample: NodeSample,
+    growth: Growth,
+    wasMaster: boolean,
+    connected: ReadonlyMap<string, readonly ListedClient[]>,
+  ): void {
+    const { node, at, waiting = KNOWN_WAITING } = sample;
+    this.#since = Math.min(this.#since, at);
+    const shard = getOrCreate(
+      this.#shards,
+      index,
+      (): Shard => ({
+        ...{ commands: new Map(), programs: new Set(), samples: 0, hasOtherSources: false },
+      }),
+    );
+    const shown = new Map<string, Set<string>>();
+    const blocked = new Set<string>();
+    for (const [program, clients] of connected)
+      for (const client of clients.filter((one) => isActive(one) || isConsumer(one, sample))) {
+        getOrCreate(shown, client.command, () => new Set<string>()).add(program);
+        if (client.blocked || client.idleSeconds > 1) blocked.add(client.command);
+        if (!this.#hasFault) shard.programs.add(program);
+      }
+    if (!this.#hasFault) {
+      shard.samples += Number(wasMaster);
+      shard.hasOtherSources ||= sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
+      for (const code of growth.errors.keys()) this.#usualErrors.add(code);
+    }
+    for (const name of new Set([...growth.commands.keys(), ...shown.keys()])) {
+      const { done: counted = 0, refused = 0 } = growth.commands.get(name) ?? {};
+      const done = counted || Number(waiting.has(name) && blocked.has(name));
+      const isOfPrograms =
+        isWork(name.replace(/\|.*/, '')) && !OF_SERVERS.test(name) && !OF_OTHERS.includes(name);
+      if (done + refused === 0 || !isOfPrograms || !(wasMaster || (shown.has(name) && refused === 0)))
+        continue;
+      const command = this.#commandOf(shard, index, name, waiting.has(name));
+      if (!command) continue;
+      for (const program of shown.get(name) ?? []) {
+        const sender = getOrCreate(command.senders, program, () => ({ samples: 0, lastAt: at }));
+        sender.samples += Number(!this.#hasFault);
+        sender.lastAt = at;
+      }
+      if (at >= this.recoveredAt) shard.servedAt ??= at;
+      const recovery = { at: this.recoveredAt, servedAt: shard.servedAt ?? at };
+      if (done > 0) command.routine.serve(node, at, 'value', recovery, done);
+      const code = refused > 0 ? this.#errorOf(name, command, growth) : undefined;
+      if (code === undefined) continue;
+      command.routine.fail(node, at, code, recovery, refused);
+      if (!this.#hasFault) command.usualError = code;
+      else if (!command.routine.replies.isUsual(code)) {
+        const times = refused + (command.errors.get(`${node} ${code}`)?.times ?? 0);
+        command.errors.set(`${node} ${code}`, { node, code, times });
+      }
+    }
+  }
+
+  /** The commands of one program, and their new errors. */
+  evidence(program: SampledSender, now: number): { work: WorkEvidence[]; refusals: Refusal[] } {
+    const found = [...(this.#hasFault ? this.#shards : [])].flatMap(([index, shard]) =>
+      [...shard.commands.values()].flatMap((command) => {
+        const work = this.#evidenceOf(program, program.connectionsOn(index), shard, command, now);
+        const errors = work?.error ? [...command.errors.values()] : [];
+        const refusals = errors.map((one) => (work?.isCertain ? one : { ...one, doubtful: true }));
+        return work ? [{ work, refusals }] : [];
+      }),
+    );
+    return { work: found.map(({ work }) => work), refusals: found.flatMap(({ refusals }) => refusals) };
+  }
+
+  #evidenceOf(
+    { keys, isImpaired }: SampledSender,
+    connections: 'all' | 'fewer' | undefined,
+    shard: Shard,
+    { routine, senders }: Counted,
+    now: number,
+  ): WorkEvidence | undefined {
+    const sendersWith = (least: number): string[] =>
+      [...senders].flatMap(([key, { samples }]) => (samples >= least ? key : []));
+    const regular = sendersWith(Math.max(1, REGULAR_SHARE * shard.samples));
+    // A program may always send something else last.
+    const unseen = routine.usual && !shard.hasOtherSources ? [...shard.programs] : [];
+    const candidates = [regular, sendersWith(1), unseen].find(({ length }) => length > 0) ?? [];
+    const others = candidates.filter((key) => !keys.includes(key));
+    if (others.length === candidates.length) return undefined;
+    const own = routine.evidence(now, this.recoveredAt, connections === 'fewer');
+    if (connections === undefined && !own.error) return undefined;
+    const isServed = own.servedAgain === 'regularly';
+    const isOwn = others.length === 0 || (regular.length > 0 && !isServed);
+    // Others may go on sending what this program has lost with a connection.
+    const isShown = keys.some((key) => (senders.get(key)?.lastAt ?? 0) >= this.recoveredAt);
+    if (
+      isServed &&
+      !isOwn &&
+      regular.length > 0 &&
+      connections === 'fewer' &&
+      !isShown &&
+      own.kind === 'command'
+    )
+      return { ...own, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
+    if (!isOwn && connections === 'all' && others.some(isImpaired)) return undefined;
+    // A consumer may be busy with a long job, and a cache may be warm by now.
+    const mayRest =
+      own.kind === 'blocking' ||
+      (/^SET(?:EX)?$/.test(routine.label) && shard.commands.has('get') && connections === 'all');
+    return {
+      ...own,
+      isCertain: isOwn && (own.error !== undefined || !mayRest),
+      isInTrouble: own.isInTrouble || !isServed,
+      hasClientMoved: connections === 'all',
+      ...(others.length > 0 && { change: undefined, outage: { from: now, ms: 0 } }),
+    };
+  }
+
+  /** Undefined for a command that is new since the fault. */
+  #commandOf(shard: Shard, index: number, name: string, waits: boolean): Counted | undefined {
+    // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
+    const key = isScript(name) ? 'script' : name;
+    if (this.#hasFault) return shard.commands.get(key);
+    shard.hasOtherSources ||= isScript(name);
+    return getOrCreate(shard.commands, key, () => ({
+      routine: new Routine(name.toUpperCase().replace('|', ' '), waits ? 'blocking' : 'command', index),
+      senders: new Map(),
+      errors: new Map(),
+    }));
+  }
+
+  /** The code that a command has probably failed with. Undefined if it may be a refusal, which `RefusalBlame` traces. */
+  #errorOf(name: string, { usualError }: Counted, { errors, refusals }: Growth): string | undefined {
+    if ([...refusals.keys()].some((code) => code !== 'NOSCRIPT' || isScriptCall(name))) return undefined;
+    if (usualError && errors.has(usualError)) return usualError;
+    const codes = [...errors].sort(([, a], [, b]) => b - a).map(([code]) => code);
+    return codes.find((code) => !this.#usualErrors.has(code)) ?? codes[0];
+  }
+}

@@ -55,6 +55,7 @@ const QUESTIONS = [
   ['INFO', 'commandstats'],
   ['INFO', 'errorstats'],
   ['INFO', 'replication'],
+  ['INFO', 'stats'],
 ];
 
 /**
@@ -69,7 +70,7 @@ async function sampleNode(
   const askedAt = Date.now();
   const replies = await connection.batch(QUESTIONS, ANSWER_MS);
   for (const reply of replies) if (reply instanceof ServerError) throw reply;
-  const [clients = '', commands = '', errors = '', replication = ''] = replies.map(String);
+  const [clients = '', commands = '', errors = '', replication = '', totals = ''] = replies.map(String);
   const role = parseInfo(replication);
   const stats = parseInfo(commands);
   const listing = stats.get('cmdstat_client|list') ?? '';
@@ -83,6 +84,7 @@ async function sampleNode(
       clients: parseClientList(clients),
       commands: commandCounts(stats),
       refusals: refusalCounts(parseInfo(errors)),
+      misses: Number(parseInfo(totals).get('keyspace_misses') ?? 0),
       errors: errorCounts(parseInfo(errors)),
     },
     tookMs: Number(/usec_per_call=([\d.]+)/.exec(listing)?.[1] ?? 0) / 1000,

@@ -7,17 +7,27 @@ import type { ClientBehavior } from './work-report';
 /** Some clients give each connection a name of its own. */
 const MAX_NAMES = 1000;
 
-/** The clients of a program all ask for the slots when it starts. ms */
-const START_MS = 3000;
+/** Sooner questions follow a start or an error. Later ones are too slow for a failover, as the default of go-redis is. ms */
+const REFRESH_MS = { least: 1000, most: 6000 };
+
+interface Refreshes {
+  readonly rhythm: Rhythm;
+  /** When a question first followed another as a timer would send it, ms since 1970. */
+  periodicAt?: number;
+}
 
 /** Notices how clients follow a topology, by client name. They do that on connections that carry no work. */
 export class ClientOptions {
-  readonly #refreshes = new Map<string, Rhythm>();
+  readonly #refreshes = new Map<string, Refreshes>();
   readonly #listening = new Set<string>();
 
   add(clientName: string, { subcommand, sentAt }: ForwardedCommand): void {
-    if (subcommand && /^(?:slots|nodes|shards)$/.test(subcommand) && this.#refreshes.size < MAX_NAMES)
-      getOrCreate(this.#refreshes, clientName, () => new Rhythm()).add(sentAt);
+    if (!subcommand || !/^(?:slots|nodes|shards)$/.test(subcommand) || this.#refreshes.size >= MAX_NAMES)
+      return;
+    const refreshes = getOrCreate(this.#refreshes, clientName, (): Refreshes => ({ rhythm: new Rhythm() }));
+    const gapMs = sentAt - refreshes.rhythm.lastAt;
+    if (gapMs >= REFRESH_MS.least && gapMs <= REFRESH_MS.most) refreshes.periodicAt ??= sentAt;
+    refreshes.rhythm.add(sentAt);
   }
 
   /** Hears a connection to a sentinel. */
@@ -38,10 +48,13 @@ export class ClientOptions {
   }
 
   /** @param clientName undefined if all connections are those of one program */
-  of(clientName: string | undefined): ClientBehavior {
+  of(clientName: string | undefined, faultAt: number, now: number): ClientBehavior {
     const isOwn = (name: string): boolean => clientName === undefined || name === clientName;
     const refreshesSlots = [...this.#refreshes].some(
-      ([name, rhythm]) => isOwn(name) && rhythm.timesSince(rhythm.firstAt + START_MS) > 0,
+      // Lettuce's refresh stalls on a frozen master, so it may only show before the fault.
+      ([name, { rhythm, periodicAt = now }]) =>
+        isOwn(name) &&
+        (periodicAt < faultAt || (rhythm.isGoingOn(now) && rhythm.longestGapMs <= REFRESH_MS.most)),
     );
     return {
       ...(refreshesSlots && { refreshesSlots }),

@@ -20,7 +20,7 @@ export function releasePrograms(log: TrafficLog, now: number, wereHeld: boolean)
     program.pace.countSilence(now);
     program.atRelease = wereHeld ? situationOf(log, program, now) : undefined;
     // Every client asks for the slots once the old master redirects it.
-    program.behavior = behaviorOf(log, program);
+    program.behavior = behaviorOf(log, program, now);
     for (const connection of program.connections) {
       const waits = waitsOn(log, program, connection, now);
       if (!waits[0]?.goesOnElsewhere) continue;
@@ -177,13 +177,13 @@ function routineEvidence(
   };
 }
 
-function behaviorOf(log: TrafficLog, program: ProgramTraffic): ClientBehavior {
+function behaviorOf(log: TrafficLog, program: ProgramTraffic, now: number): ClientBehavior {
   const keepsSending = [...program.connections].some(
     (one) => !log.isCurrent(one) && one.usedAt - (one.unanswered()[0]?.sentAt ?? one.usedAt) >= LATE_REPLY_MS,
   );
   return {
     ...program.behavior,
-    ...log.options.of(log.programs.length > 1 ? program.identity.name : undefined),
+    ...log.options.of(log.programs.length > 1 ? program.identity.name : undefined, log.faultAt, now),
     ...(keepsSending && { keepsSending }),
   };
 }

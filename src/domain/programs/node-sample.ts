@@ -18,6 +18,8 @@ export interface NodeSample {
   readonly refusals: ReadonlyMap<string, number>;
   /** The same for all other errors. */
   readonly errors?: ReadonlyMap<string, number>;
+  /** How many reads have found no key so far. */
+  readonly misses?: number;
   /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */
   readonly lackingScripts: ReadonlySet<string> | undefined;
 }
@@ -37,6 +39,7 @@ export interface Growth {
   readonly commands: ReadonlyMap<string, CommandCount>;
   /** Only the codes that occurred. */
   readonly refusals: ReadonlyMap<string, number>;
+  readonly misses: number;
   readonly errors: ReadonlyMap<string, number>;
 }
 
@@ -60,6 +63,7 @@ export function growthBetween(before: NodeSample, sample: NodeSample): Growth {
       }),
     ),
     refusals: grown('refusals'),
+    misses: grownBy(sample.misses ?? 0, base?.misses),
     errors: grown('errors'),
   };
 }

@@ -7,7 +7,7 @@ import { isActive, isConsumer } from './connection-work';
 import type { WorkEvidence } from './evidence';
 import type { Growth, NodeSample } from './node-sample';
 import type { Refusal } from './program-impact';
-import { needsWatching } from './rhythm';
+import { needsWatching, REGULAR_BURSTS } from './rhythm';
 import { Routine } from './routine';
 import { isScript, isWork } from './work-kinds';
 
@@ -32,6 +32,8 @@ interface Counted {
   readonly errors: Map<string, Refusal>;
   /** An error that it got before the fault. */
   usualError?: string;
+  /** How often it was executed before the fault. */
+  count: number;
 }
 
 interface Shard {
@@ -41,6 +43,8 @@ interface Shard {
   samples: number;
   /** Whether its counts include commands that no connection of a program shows: those of scripts, or our own traffic. */
   hasOtherSources: boolean;
+  /** How many reads found no key before the fault, and since the recovery. */
+  readonly misses: { before: number; after: number };
   servedAt?: number;
 }
 
@@ -97,7 +101,11 @@ export class SampledRoutines {
       this.#shards,
       index,
       (): Shard => ({
-        ...{ commands: new Map(), programs: new Set(), samples: 0, hasOtherSources: false },
+        commands: new Map(),
+        programs: new Set(),
+        samples: 0,
+        hasOtherSources: false,
+        misses: { before: 0, after: 0 },
       }),
     );
     const shown = new Map<string, Set<string>>();
@@ -108,7 +116,9 @@ export class SampledRoutines {
         if (client.blocked || client.idleSeconds > 1) blocked.add(client.command);
         if (!this.#hasFault) shard.programs.add(program);
       }
+    if (at >= this.recoveredAt) shard.misses.after += growth.misses;
     if (!this.#hasFault) {
+      shard.misses.before += growth.misses;
       shard.samples += Number(wasMaster);
       shard.hasOtherSources ||= sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
       for (const code of growth.errors.keys()) this.#usualErrors.add(code);
@@ -122,6 +132,7 @@ export class SampledRoutines {
         continue;
       const command = this.#commandOf(shard, index, name, waiting.has(name));
       if (!command) continue;
+      if (!this.#hasFault) command.count += done;
       for (const program of shown.get(name) ?? []) {
         const sender = getOrCreate(command.senders, program, () => ({ samples: 0, lastAt: at }));
         sender.samples += Number(!this.#hasFault);
@@ -158,7 +169,7 @@ export class SampledRoutines {
     { keys, isImpaired }: SampledSender,
     connections: 'all' | 'fewer' | undefined,
     shard: Shard,
-    { routine, senders }: Counted,
+    { routine, senders, count }: Counted,
     now: number,
   ): WorkEvidence | undefined {
     const sendersWith = (least: number): string[] =>
@@ -185,10 +196,12 @@ export class SampledRoutines {
     )
       return { ...own, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
     if (!isOwn && connections === 'all' && others.some(isImpaired)) return undefined;
-    // A consumer may be busy with a long job, and a cache may be warm by now.
-    const mayRest =
-      own.kind === 'blocking' ||
-      (/^SET(?:EX)?$/.test(routine.label) && shard.commands.has('get') && connections === 'all');
+    // The first sample may have come between a miss and its write.
+    const mayFillCache =
+      /^SET(?:EX)?$/.test(routine.label) && count <= shard.misses.before + 1 && connections === 'all';
+    if (mayFillCache && shard.misses.after < REGULAR_BURSTS) return { ...own, usual: undefined };
+    // A consumer may be busy with a long job.
+    const mayRest = own.kind === 'blocking' || mayFillCache;
     return {
       ...own,
       isCertain: isOwn && (own.error !== undefined || !mayRest),
@@ -208,6 +221,7 @@ export class SampledRoutines {
       routine: new Routine(name.toUpperCase().replace('|', ' '), waits ? 'blocking' : 'command', index),
       senders: new Map(),
       errors: new Map(),
+      count: 0,
     }));
   }
 

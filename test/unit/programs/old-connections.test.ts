@@ -176,3 +176,15 @@ test('a client that fills the socket buffers of a frozen master, closes and move
   expect(toOld?.leftAt, 'the forwarder has not seen the close').toBeUndefined();
   expect(judgeLog(log, FAULT, UNDONE)).toMatchObject({ verdict: 'survived', silentMs: 5000 });
 });
+
+test.each([
+  ['every 5 s until it stalls', every(5000, BEFORE, 'CLUSTER NODES'), true],
+  ['every 2 s', every(2000, [FAULT - 1000, UNDONE], 'CLUSTER SLOTS'), true],
+  ['every 10 s', every(10_000, [0, UNDONE], 'CLUSTER SLOTS'), undefined],
+  ['while the cluster is down', every(1000, [FAULT + 1000, TAKEOVER], 'CLUSTER SLOTS'), undefined],
+])('whether a client that asks for the slots %s refreshes them often enough', (_, questions, expected) => {
+  const { log } = frozen();
+  connect(log, 'other').play(questions);
+  releasePrograms(log, UNDONE, true);
+  expect(judgeLog(log)?.behavior?.refreshesSlots).toBe(expected);
+});

@@ -103,7 +103,6 @@ const SCENARIOS: Record<string, [Exchange[], forwarded: string, sampled?: string
       ...every(100, AFTER, (i) => `GET page:${i % 65}`),
     ],
     'survived',
-    'unknown',
   ],
   'a rare command does not come again': [[...HEARTBEAT, ...every(4000, BEFORE, 'DEL report')], 'survived'],
   'its keys have no pattern': [[...HEARTBEAT, ...always(50, () => `SET ${wordFrom(letters)} 1`)], 'survived'],

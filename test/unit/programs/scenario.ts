@@ -101,6 +101,7 @@ export function forwarded(exchanges: readonly Exchange[]) {
 
 /** What a server counts and lists. */
 class Server {
+  misses = 0;
   readonly commands = new Map<string, { done: number; refused: number }>();
   readonly errors = new Map<string, number>();
   readonly refusals = new Map<string, number>();
@@ -108,6 +109,7 @@ class Server {
 
   execute({ at, line, reply = '', connection = '' }: Exchange): void {
     const command = line.replace(/ .*/, '').toLowerCase();
+    this.misses += Number(reply === '$-1');
     const code = /^-(\w+)/.exec(reply)?.[1];
     const { done, refused } = this.commands.get(command) ?? { done: 0, refused: 0 };
     this.commands.set(command, code ? { done, refused: refused + 1 } : { done: done + 1, refused });
@@ -141,6 +143,7 @@ export function sampled(exchanges: readonly Exchange[]) {
           clients: server.clients(at),
           commands: new Map(server.commands),
           refusals: new Map(server.refusals),
+          misses: server.misses,
           errors: new Map(server.errors),
         });
     }

@@ -275,7 +275,7 @@ export interface ProgramResult {
   readonly lostCommands?:
     | readonly { readonly command: string; readonly certain: number; readonly possible: number }[]
     | undefined;
-  /** The work that it was not seen to do again as before: commands, and with `forward` or `endpoint` their key patterns. */
+  /** The work that it was not seen to do again as before: commands and key patterns. */
   readonly missingWork?: readonly string[] | undefined;
   /** Regular work that never came again, with its rate before the fault. */
   readonly stoppedWork?: readonly { readonly work: string; readonly perSecond: number }[] | undefined;

@@ -11,7 +11,7 @@ import { joinAcrossVersions } from '../domain/programs/mixed-versions';
 import type { NodeSample } from '../domain/programs/node-sample';
 import { type ProgramIdentity, programKey } from '../domain/programs/program-identity';
 import { type ProgramImpact, programName, wasObserved, worstFirst } from '../domain/programs/program-impact';
-import { ProgramLog } from '../domain/programs/program-log';
+import { isProgram, ProgramLog } from '../domain/programs/program-log';
 import { type ProgramPosition, sampledPositions } from '../domain/programs/program-positions';
 import { sampledEvidence, worksSteadily } from '../domain/programs/sampled-evidence';
 import type { Period } from '../domain/programs/sampled-workloads';
@@ -23,6 +23,7 @@ import type { NodeConnection } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
 import { overNetwork, type Target } from '../redis/dial';
 import { ServerError } from '../redis/reply';
+import { ExecutedCommands } from './programs/executed-commands';
 import { ReplacedMasters } from './programs/replaced-masters';
 import { ScriptCallers } from './programs/script-callers';
 
@@ -97,6 +98,8 @@ interface ObserverOptions {
    * reach it either.
    */
   readonly throughContainers?: boolean;
+  /** Whether to follow the commands and keys of each program, which costs the servers more. */
+  readonly followsCommands?: boolean;
   /** Whether slots move between shards, so that programs use other nodes than before. */
   readonly slotsMove?: boolean;
   /** The names of the programs to report on; all if omitted. The others still explain the errors that nodes count. */
@@ -116,6 +119,7 @@ export class ProgramObserver {
   readonly #connections = new Connections();
   readonly #log: ProgramLog;
   readonly #replaced: ReplacedMasters;
+  readonly #executed: ExecutedCommands | undefined;
   /** By node id. */
   readonly #scripts = new Map<string, ScriptCallers>();
   #fault: Pick<Period, 'failed' | 'held' | 'workAtRelease'> = {};
@@ -129,13 +133,14 @@ export class ProgramObserver {
   constructor(
     monitor: ServerAccess,
     topologyId: string,
-    { throughContainers = true, slotsMove = false, names }: ObserverOptions = {},
+    { throughContainers = true, slotsMove = false, followsCommands = false, names }: ObserverOptions = {},
   ) {
     this.#monitor = monitor;
     this.#topologyId = topologyId;
     this.#throughContainers = throughContainers;
     this.#slotsMove = slotsMove;
     this.#names = names;
+    this.#executed = followsCommands ? new ExecutedCommands(monitor.log) : undefined;
     this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
       this.#shardOf(node),
     );
@@ -291,11 +296,17 @@ export class ProgramObserver {
     this.#isStopped = true;
     this.#connections.closeAll();
     this.#replaced.close();
+    this.#executed?.close();
     for (const scripts of this.#scripts.values()) scripts.close();
   }
 
   get #replacedMasters(): string[] {
     return (this.#fault.failed ?? []).filter((node) => this.#log.succession.replacedAt(node) !== undefined);
+  }
+
+  #away(node: string): void {
+    this.#log.away(node);
+    this.#executed?.away(node);
   }
 
   #isWanted({ name }: ProgramIdentity): boolean {
@@ -318,7 +329,7 @@ export class ProgramObserver {
     this.#timer = setTimeout(() => void this.#round(), EVERY_MS);
     const now = performance.now();
     const nodes = this.#monitor.store.get(this.#topologyId)?.nodes ?? [];
-    for (const { name, container } of nodes) if (container?.state !== 'running') this.#log.away(name);
+    for (const { name, container } of nodes) if (container?.state !== 'running') this.#away(name);
     const due = nodes.filter(
       ({ id, intended, container }) =>
         intended !== 'sentinel' && container?.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
@@ -342,13 +353,15 @@ export class ProgramObserver {
       if (this.#isStopped) return;
       const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.#monitor.log));
       const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
-      const sample = { ...seen, lackingScripts, waiting: this.#waiting };
+      const isUsed = seen.clients.some(isProgram) && !this.#log.succession.isOutdated(name);
+      const executed = this.#executed?.take(name, target, isUsed);
+      const sample = { ...seen, executed, lackingScripts, waiting: this.#waiting };
       await this.#replaced.add(sample, this.#log.add(sample), connection, target);
       restMs = tookMs / MAX_SHARE;
     } catch (error) {
       if (this.#isStopped) return;
       // Expected during a failure, and part of what is observed.
-      this.#log.away(name);
+      this.#away(name);
       this.#monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);
     } finally {
       this.#resting.set(id, performance.now() + restMs);

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { ListedClient } from '../domain/parse/client-list';
-import { type MonitoredCommand, withoutArguments } from '../domain/parse/monitor';
+import { type MonitoredCommand, type SentCommand, withoutArguments } from '../domain/parse/monitor';
 import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { MonitorParser } from './monitor-parser';
@@ -8,14 +8,14 @@ import { openClient } from './open-client';
 import { ConnectionLost, type ServerError, within } from './reply';
 
 export interface FeedListener {
-  /** @param command with its time by our clock */
-  onCommand(command: MonitoredCommand): void;
+  /** @param command with its time by our clock @param sent the start of its line, which must not be kept */
+  onCommand(command: MonitoredCommand, sent: SentCommand): void;
   /** The server's clients: before the first command, and after each {@link CommandFeed.listClients}. */
   onClients(clients: readonly ListedClient[]): void;
 }
 
-/** Enough for a command's name and first argument. */
-const MAX_COMMAND_BYTES = 200;
+/** Enough for a command's name and first key. */
+const MAX_COMMAND_BYTES = 512;
 
 /**
  * The commands that a server executes (MONITOR). Only the start of each line is looked at, so values are never parsed or
@@ -87,10 +87,13 @@ export class CommandFeed {
       if (event.kind === 'clients') this.#listener.onClients(event.clients);
       else if (event.kind === 'reply') this.#onStart?.(event.refusal);
       else if (event.kind === 'command')
-        this.#listener.onCommand({
-          ...withoutArguments(event.command),
-          at: event.command.at - this.#aheadMs,
-        });
+        this.#listener.onCommand(
+          {
+            ...withoutArguments(event.command),
+            at: event.command.at - this.#aheadMs,
+          },
+          event.command,
+        );
     }
   }
 }

@@ -66,7 +66,10 @@ export interface ProgramEvidence extends Situation {
   readonly facts: ProgramIdentity &
     Pick<ProgramImpact, 'via' | 'connections' | 'perSecond' | 'refusals' | 'work' | 'behavior'> &
     Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands' | 'abandonedWrites'> &
-    Pick<ProgramImpact, 'unreadable' | 'missingConnections' | 'missingConsumers' | 'suspectedError'>;
+    Pick<
+      ProgramImpact,
+      'unreadable' | 'withoutKeys' | 'missingConnections' | 'missingConsumers' | 'suspectedError'
+    >;
   /** Set if it has had all its time to move before the fault was undone. */
   readonly atRelease: Situation | undefined;
   /** The longest time without work in which an interruption may hide, ms. */

@@ -1,8 +1,8 @@
 import type { NewError, ProgramEvidence, Situation, WorkEvidence } from './evidence';
 import { LATE_REPLY_MS } from './exchange';
 import { LostWrites } from './forwarded-losses';
-import { commandPattern, type ForwardedRoutine } from './forwarded-routines';
 import { hasClientMoved, hasCompanionMoved, hasFewerConnections, waitsOn } from './forwarded-waits';
+import { commandPattern, type KeyedRoutine } from './keyed-routines';
 import { LeftConnection } from './left-connection';
 import type { ProgramImpact } from './program-impact';
 import type { ProgramTraffic } from './program-traffic';
@@ -104,7 +104,7 @@ function workloadEvidence(
   log: TrafficLog,
   program: ProgramTraffic,
   workload: Workload,
-  regular: readonly ForwardedRoutine[],
+  regular: readonly KeyedRoutine[],
   now: number,
 ): WorkEvidence {
   const { recoveredAt } = log;
@@ -153,7 +153,7 @@ function errorOf({ refusal, isExpected, waits }: Workload, recoveredAt: number):
 function routineEvidence(
   log: TrafficLog,
   program: ProgramTraffic,
-  routine: ForwardedRoutine,
+  routine: KeyedRoutine,
   isBlocked: boolean,
   now: number,
 ): WorkEvidence | undefined {

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../cache';
 import { LINGER_MS } from './dropped-writes';
 import type { ForwardedCommand, ForwardedReply } from './exchange';
-import { commandPattern } from './forwarded-routines';
+import { commandPattern } from './keyed-routines';
 import type { ProgramImpact } from './program-impact';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. ms */

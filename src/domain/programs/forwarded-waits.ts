@@ -1,6 +1,6 @@
 import type { Wait } from './evidence';
 import { type ForwardedCommand, LATE_REPLY_MS } from './exchange';
-import { commandPattern, type ForwardedRoutine } from './forwarded-routines';
+import { commandPattern, type KeyedRoutine } from './keyed-routines';
 import type { ProgramTraffic, TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
 import { SUBSCRIPTIONS } from './work-kinds';
@@ -19,7 +19,7 @@ const MAX_COMMANDS = 200;
 export const hasFewerConnections = (
   log: TrafficLog,
   program: ProgramTraffic,
-  routine: ForwardedRoutine,
+  routine: KeyedRoutine,
 ): boolean =>
   routine.connectionsBefore > 1 &&
   [...program.connections].filter((one) => (one.routines.get(routine) ?? 0) >= log.recoveredAt).length <
@@ -74,7 +74,7 @@ const exampleOf = ({ example, workKind }: Workload): Pick<Wait, 'work' | 'kind' 
 });
 
 /** Whether other work that shared a connection with this has reached the new master. */
-export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, routine: ForwardedRoutine): boolean =>
+export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, routine: KeyedRoutine): boolean =>
   routine.kind === 'command' &&
   [...routine.companions.keys()].some(
     ({ shard, rhythm }) => shard === routine.shard && rhythm.lastAt >= recoveredAt,

@@ -105,7 +105,7 @@ const labelsOf = (work: readonly Pick<WorkEvidence, 'label'>[]): string[] =>
 function workReport(program: ProgramEvidence): Partial<ProgramImpact> {
   const missingWork = labelsOf([...workBehind(program), { label: program.silentWork }]);
   const judged = labelsOf(program.work.filter((one) => stateOf(one) !== 'unjudged'));
-  const unjudgedWork = labelsOf(workIn(program, 'unjudged')).filter(
+  const unjudgedWork = labelsOf(workIn(program, 'unjudged').filter(({ error }) => !error)).filter(
     (label) => !judged.includes(label) && !missingWork.includes(label),
   );
   const changed = workIn(program, 'changed');

@@ -1,4 +1,12 @@
 import type { CommandCount, ListedClient } from '../parse/client-list';
+import type { ForwardedCommand } from './exchange';
+
+/** A command that MONITOR has shown, with the address of its connection. */
+export interface ExecutedCommand {
+  readonly command: ForwardedCommand;
+  readonly source: string;
+  readonly database: number;
+}
 
 /** What one data node said about its clients at one moment. */
 export interface NodeSample {
@@ -18,6 +26,8 @@ export interface NodeSample {
   readonly refusals: ReadonlyMap<string, number>;
   /** The same for all other errors. */
   readonly errors?: ReadonlyMap<string, number>;
+  /** What it has executed since the last sample; undefined if that is not followed. */
+  readonly executed?: readonly ExecutedCommand[] | undefined;
   /** How many reads have found no key so far. */
   readonly misses?: number;
   /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */

@@ -85,6 +85,8 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly changedWork?: readonly ChangedWork[] | undefined;
   /** Work that was too rare to judge and did not come again, or that has finished. */
   readonly unjudgedWork?: readonly string[] | undefined;
+  /** Set if a drill saw the names of its commands, but not their keys. */
+  readonly withoutKeys?: boolean | undefined;
   readonly waited?: readonly WaitedWork[] | undefined;
   readonly behavior?: ClientBehavior | undefined;
   /** What reports of version 1.4 have instead of `waited`, if a subscription hung: whether its commands did too. */
@@ -334,8 +336,9 @@ export function programRow(program: ProgramImpact): (Text | string)[] {
   ];
 }
 
-function unjudgedCell({ unjudgedWork, abandonedWrites }: ProgramImpact): Text | string {
+function unjudgedCell({ unjudgedWork, abandonedWrites, withoutKeys }: ProgramImpact): Text | string {
   const all = [
+    ...(withoutKeys ? [text('its keys, because MONITOR could not be used')] : []),
     ...(unjudgedWork ? [text('too rare, or finished: {0}', workList(unjudgedWork))] : []),
     ...(abandonedWrites
       ? [text('{0} writes that it left behind on the old master', formatCount(abandonedWrites))]

@@ -3,7 +3,7 @@ import { stemOf } from '../cluster-check/key-names';
 import type { Situation } from './evidence';
 import type { ForwardedCommand } from './exchange';
 import type { ConnectionLosses } from './forwarded-losses';
-import { type ForwardedRoutine, ForwardedRoutines } from './forwarded-routines';
+import { type KeyedRoutine, KeyedRoutines } from './keyed-routines';
 import type { LeftConnection } from './left-connection';
 import { identityOf, type ProgramIdentity, programKey } from './program-identity';
 import type { Refusal } from './program-impact';
@@ -16,7 +16,7 @@ export interface ProgramTraffic {
   identity: ProgramIdentity;
   /** By kind of work and shard. */
   readonly workloads: Map<string, Workload>;
-  readonly routines: ForwardedRoutines;
+  readonly routines: KeyedRoutines;
   readonly pace: ProgramPace;
   /** By node and code, the most recent last. */
   readonly refusals: Map<string, Refusal>;
@@ -54,7 +54,7 @@ export interface TrafficConnection extends OpenedConnection {
   /** What it has done, by kind of work and shard. */
   readonly work: Map<string, Work>;
   /** When it last carried each routine, ms since 1970. */
-  readonly routines: Map<ForwardedRoutine, number>;
+  readonly routines: Map<KeyedRoutine, number>;
   /** When it was first and last given work, ms since 1970. */
   firstUsedAt: number;
   usedAt: number;
@@ -119,7 +119,7 @@ export class TrafficPrograms {
       workloads: new Map(),
       pace: new ProgramPace(),
       refusals: new Map(),
-      routines: new ForwardedRoutines(),
+      routines: new KeyedRoutines(),
       losses: new Map(),
       left: [],
       behavior: {},

@@ -150,7 +150,7 @@ export class Rhythm {
 }
 
 /** How long work is watched before a fault, in ms: long enough to see three times what comes every second, or every two. */
-export const LEARNING_MS = { oneLoop: 3200, mixed: 6400 } as const;
+export const LEARNING_MS = { oneLoop: 3300, mixed: 6500 } as const;
 
 /** Whether the work of a program needs more watching before a fault. Commands that always come together are one loop. */
 export function needsWatching(all: readonly Rhythm[], now: number): boolean {

@@ -42,24 +42,16 @@ export function sampledEvidence(
     keys: record.listedAs.map(programKey),
     parts: workloadsOf(record, period).map((workload) => partOf(record, workload, period)),
   }));
-  const impaired = new Set(
-    programs.flatMap(({ keys, parts }) =>
-      parts.some(({ isOver, lacking }) => !isOver || lacking > 0) ? keys : [],
-    ),
-  );
   const found = programs.map(({ record, keys, parts }) => {
-    const connectionsOn = (shard: number): 'all' | 'fewer' | undefined => {
-      const own = parts.filter((one) => one.shard === shard);
+    const connectionsOn = (shard: number | undefined): 'all' | 'fewer' | undefined => {
+      const own = parts.filter((one) => shard === undefined || one.shard === shard);
       const isBack = own.some(
         ({ isOver, served }) => isOver && served.some(({ to }) => to >= routines.recoveredAt),
       );
       if (!isBack) return undefined;
       return own.some(({ lacking }) => lacking > 0) ? 'fewer' : 'all';
     };
-    const commands = routines.evidence(
-      { keys, connectionsOn, isImpaired: (key) => impaired.has(key) },
-      period.until,
-    );
+    const commands = routines.evidence({ keys, connectionsOn }, period.until);
     const own = dropped.filter(({ program }) => keys.includes(programKey(program)));
     return evidenceOf(record, parts, commands, own, period);
   });
@@ -166,6 +158,7 @@ function evidenceOf(
       refusals: [...totals(refusals), ...commands.refusals],
       ...lossOf(record, dropped, period),
       ...(isBack && missingConnections > 0 && { missingConnections }),
+      ...(isBack && commands.lacksKeys && { withoutKeys: true }),
       ...(isBack && consumers > 0 && { missingConsumers: consumers }),
       ...(isBack && suspectedError && { suspectedError }),
     },

@@ -5,6 +5,7 @@ import { isScriptCall } from '../parse/monitor';
 import { OF_OTHERS } from './blame-refusals';
 import { isActive, isConsumer } from './connection-work';
 import type { WorkEvidence } from './evidence';
+import { type ConnectionsOn, MonitoredRoutines } from './monitored-routines';
 import type { Growth, NodeSample } from './node-sample';
 import type { Refusal } from './program-impact';
 import { needsWatching, REGULAR_BURSTS } from './rhythm';
@@ -52,25 +53,24 @@ interface Shard {
 export interface SampledSender {
   /** The keys under which it is listed. */
   readonly keys: readonly string[];
-  /** Undefined if the program is not back on this shard at all. */
-  connectionsOn(shard: number): 'all' | 'fewer' | undefined;
-  /** Whether another program is known to lack work, which explains commands that nobody sends any more. */
-  isImpaired(key: string): boolean;
+  readonly connectionsOn: ConnectionsOn;
 }
 
 /**
- * Follows each command in the counts of the servers. Those are exact, but have no keys and are for all clients together. The
- * last command of each connection shows whose they are. Times are in ms since 1970.
+ * Follows each command in the counts of the servers. Those show errors and cost nothing, but have no keys and are for all
+ * clients together. Without MONITOR, only the last command of each connection shows whose they are. Times are in ms since 1970.
  */
 export class SampledRoutines {
   /** When a replica took over, or else when the fault ended. */
   recoveredAt = Number.POSITIVE_INFINITY;
+  readonly #monitored = new MonitoredRoutines();
   readonly #shards = new Map<number, Shard>();
   readonly #usualErrors = new Set<string>();
   #since = Number.POSITIVE_INFINITY;
   #hasFault = false;
 
   needsWatching(now: number): boolean {
+    if (this.#monitored.isComplete && this.#monitored.needsWatching(now)) return true;
     const used = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
     return needsWatching(
       used.flatMap(({ commands }) => [...commands.values()].map(({ routine }) => routine.rhythm)),
@@ -80,6 +80,7 @@ export class SampledRoutines {
 
   beginFault(at: number): void {
     this.#hasFault = true;
+    this.#monitored.beginFault(at);
     for (const { commands } of this.#shards.values())
       for (const { routine } of commands.values()) routine.beginFault(at, this.#since);
   }
@@ -108,7 +109,7 @@ export class SampledRoutines {
         misses: { before: 0, after: 0 },
       }),
     );
-    const shown = new Map<string, Set<string>>();
+    const shown = this.#monitored.add(index, sample, growth.misses, connected, this.recoveredAt);
     const blocked = new Set<string>();
     for (const [program, clients] of connected)
       for (const client of clients.filter((one) => isActive(one) || isConsumer(one, sample))) {
@@ -153,20 +154,31 @@ export class SampledRoutines {
   }
 
   /** The commands of one program, and their new errors. */
-  evidence(program: SampledSender, now: number): { work: WorkEvidence[]; refusals: Refusal[] } {
+  evidence(
+    program: SampledSender,
+    now: number,
+  ): { work: WorkEvidence[]; refusals: Refusal[]; lacksKeys: boolean } {
+    const [key = '', ...aliases] = program.keys;
+    const hasKeys = this.#monitored.isComplete && aliases.length === 0;
     const found = [...(this.#hasFault ? this.#shards : [])].flatMap(([index, shard]) =>
       [...shard.commands.values()].flatMap((command) => {
         const work = this.#evidenceOf(program, program.connectionsOn(index), shard, command, now);
         const errors = work?.error ? [...command.errors.values()] : [];
         const refusals = errors.map((one) => (work?.isCertain ? one : { ...one, doubtful: true }));
-        return work ? [{ work, refusals }] : [];
+        const isKeyed = hasKeys && work?.kind === 'command' && !work.error && work.change !== 'errors';
+        return work && !isKeyed ? [{ work, refusals }] : [];
       }),
     );
-    return { work: found.map(({ work }) => work), refusals: found.flatMap(({ refusals }) => refusals) };
+    const keyed = hasKeys ? this.#monitored.evidence(key, program.connectionsOn, now, this.recoveredAt) : [];
+    return {
+      work: [...found.map(({ work }) => work), ...keyed],
+      lacksKeys: this.#hasFault && !hasKeys,
+      refusals: found.flatMap(({ refusals }) => refusals),
+    };
   }
 
   #evidenceOf(
-    { keys, isImpaired }: SampledSender,
+    { keys }: SampledSender,
     connections: 'all' | 'fewer' | undefined,
     shard: Shard,
     { routine, senders, count }: Counted,
@@ -176,7 +188,8 @@ export class SampledRoutines {
       [...senders].flatMap(([key, { samples }]) => (samples >= least ? key : []));
     const regular = sendersWith(Math.max(1, REGULAR_SHARE * shard.samples));
     // A program may always send something else last.
-    const unseen = routine.usual && !shard.hasOtherSources ? [...shard.programs] : [];
+    const unseen =
+      routine.usual && !this.#monitored.isComplete && !shard.hasOtherSources ? [...shard.programs] : [];
     const candidates = [regular, sendersWith(1), unseen].find(({ length }) => length > 0) ?? [];
     const others = candidates.filter((key) => !keys.includes(key));
     if (others.length === candidates.length) return undefined;
@@ -195,7 +208,6 @@ export class SampledRoutines {
       own.kind === 'command'
     )
       return { ...own, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
-    if (!isOwn && connections === 'all' && others.some(isImpaired)) return undefined;
     // The first sample may have come between a miss and its write.
     const mayFillCache =
       /^SET(?:EX)?$/.test(routine.label) && count <= shard.misses.before + 1 && connections === 'all';

@@ -4,7 +4,7 @@ import { KNOWN_WAITING } from '../parse/command-flags';
 import { ClientOptions } from './client-options';
 import { ConnectionLog } from './connection-log';
 import type { ConnectionListener, ForwardedCommand } from './exchange';
-import type { ForwardedRoutine } from './forwarded-routines';
+import type { KeyedRoutine } from './keyed-routines';
 import {
   type Naming,
   type OpenedConnection,
@@ -167,7 +167,7 @@ export class TrafficLog {
   }
 
   /** Undefined if the command is no work, or a subscription. */
-  routineOf(connection: TrafficConnection, command: ForwardedCommand): ForwardedRoutine | undefined {
+  routineOf(connection: TrafficConnection, command: ForwardedCommand): KeyedRoutine | undefined {
     const work = this.workOf(connection, command);
     if (!work || work.workload.kind === SUBSCRIPTIONS) return undefined;
     return work.program.routines.of(command, work.workload, connection.database);

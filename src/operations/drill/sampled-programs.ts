@@ -25,7 +25,11 @@ export class SampledPrograms implements DrillObserver {
     plan: DrillPlan,
     names?: ReadonlySet<string>,
   ) {
-    this.#observer = new ProgramObserver(monitor, id, { throughContainers: !disconnects(plan.fault), names });
+    this.#observer = new ProgramObserver(monitor, id, {
+      throughContainers: !disconnects(plan.fault),
+      followsCommands: true,
+      names,
+    });
     this.#plan = plan;
     const affected = [plan.victim.id, ...plan.neighbors];
     this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');

@@ -4,6 +4,7 @@ import { render } from '../../../src/domain/text';
 import {
   AFTER,
   BEFORE,
+  counted,
   END,
   type Exchange,
   every,
@@ -41,8 +42,8 @@ const failing = (line: string, reply: string) => [
 ];
 const sessions = Array.from({ length: 30 }, () => wordFrom(letters));
 
-/** Each with its verdict, and that of sampling if it differs because samples show neither keys nor replies. */
-const SCENARIOS: Record<string, [Exchange[], forwarded: string, sampled?: string]> = {
+/** Each with its verdict, and those that differ without keys and replies, and without replies alone. */
+const SCENARIOS: Record<string, [Exchange[], forwarded: string, counted?: string, sampled?: string]> = {
   'all work returns': [[...HEARTBEAT, ...always(100, 'RPUSH orders 1', SECOND)], 'survived'],
   'nothing returns': [ORDERS, 'failed'],
   'a writer dies beside a heartbeat': [[...HEARTBEAT, ...ORDERS], 'failed'],
@@ -78,7 +79,7 @@ const SCENARIOS: Record<string, [Exchange[], forwarded: string, sampled?: string
     'failed',
   ],
   'it continues in another database': [[{ at: START, line: 'SELECT 2' }, ...HEARTBEAT], 'failed', 'survived'],
-  'a read finds nothing any more': [failing('GET settings', '$-1'), 'unknown', 'survived'],
+  'a read finds nothing any more': [failing('GET settings', '$-1'), 'unknown', 'survived', 'survived'],
   'an error is usual': [[...HEARTBEAT, ...always(500, 'INCR name', { reply: '-WRONGTYPE No' })], 'survived'],
   'it creates its group again after the reconnect': [
     [
@@ -119,26 +120,33 @@ test.each(rows)('forwarded: %s', (_, [exchanges, verdict]) => {
   expect(found?.verdict, found?.summary).toBe(verdict);
 });
 
-test.each(rows)('sampled: %s', (_, [exchanges, usual, verdict = usual]) => {
+test.each(rows)('sampled without MONITOR: %s', (_, [exchanges, usual, verdict = usual]) => {
+  const found = counted(exchanges);
+  expect(found?.verdict, found?.summary).toBe(verdict);
+  if (verdict === 'survived') expect(found?.withoutKeys).toBe(true);
+});
+
+test.each(rows)('sampled: %s', (_, [exchanges, usual, , verdict = usual]) => {
   const found = sampled(exchanges);
   expect(found?.verdict, found?.summary).toBe(verdict);
 });
 
 test.each([
   [forwarded, 'shop did not come back. RPUSH orders ran 10 times a second, and never again.'],
-  [
-    sampled,
-    expect.stringMatching(/^api did not come back\. RPUSH ran 10 times a second, and never again\.$/),
-  ],
+  [sampled, 'api did not come back. RPUSH orders ran 10 times a second, and never again.'],
+  [counted, 'api did not come back. RPUSH ran 10 times a second, and never again.'],
 ])('work that does not return is named with its rate: %$', (observe, headline) => {
   expect(render(programsOutcome([observe([...HEARTBEAT, ...ORDERS]) ?? []].flat()))).toEqual(headline);
 });
 
-test.each([forwarded, sampled])('a new error is named with its command, and is no hang: %$', (observe) => {
-  const found = observe(failing(READ, '-NOGROUP No such key'));
-  expect(found?.summary).toMatch(/new refuses its commands \(NOGROUP\), such as XREADGROUP/);
-  expect(found?.hung).toBeUndefined();
-});
+test.each([forwarded, sampled, counted])(
+  'a new error is named with its command, and is no hang: %$',
+  (observe) => {
+    const found = observe(failing(READ, '-NOGROUP No such key'));
+    expect(found?.summary).toMatch(/new refuses its commands \(NOGROUP\), such as XREADGROUP/);
+    expect(found?.hung).toBeUndefined();
+  },
+);
 
 test('the report says what was too rare to judge', () => {
   const found = forwarded([...HEARTBEAT, ...every(4000, BEFORE, 'DEL report'), ...always(5000, 'GET news')]);
@@ -166,21 +174,24 @@ test('a program that waits for its own lock on the new master has not hung on th
   });
 });
 
-test.each([forwarded, sampled])('100 good programs with mixed, irregular work all pass: %$', (observe) => {
-  const wrong = Array.from({ length: 100 }, (_, seed) => {
-    const random = randomFrom(seed);
-    const around = (meanMs: number) => () => -meanMs * Math.log(random());
-    const found = observe([
-      ...every(around(30), [START, START + 1500], (i) => `HSET item:${i} a 1`),
-      ...always(around(150), (i) => `GET user:${i}`),
-      ...always(around(600), () => `SET ${wordFrom(random)} 1`),
-      ...always(around(1000), 'RPUSH mail 1', SECOND),
-      ...always(around(3000), 'EVAL s 1 limit'),
-      ...always(around(8000), 'DEL report'),
-      ...always(around(300), 'INCR count'),
-      ...always(around(5000), 'INCR count', { reply: '-ERR Now and then' }),
-    ]);
-    return found?.verdict === 'survived' ? [] : `${seed}: ${found?.summary}`;
-  });
-  expect(wrong.flat()).toEqual([]);
-});
+test.each([forwarded, sampled, counted])(
+  '100 good programs with mixed, irregular work all pass: %$',
+  (observe) => {
+    const wrong = Array.from({ length: 100 }, (_, seed) => {
+      const random = randomFrom(seed);
+      const around = (meanMs: number) => () => -meanMs * Math.log(random());
+      const found = observe([
+        ...every(around(30), [START, START + 1500], (i) => `HSET item:${i} a 1`),
+        ...always(around(150), (i) => `GET user:${i}`),
+        ...always(around(600), () => `SET ${wordFrom(random)} 1`),
+        ...always(around(1000), 'RPUSH mail 1', SECOND),
+        ...always(around(3000), 'EVAL s 1 limit'),
+        ...always(around(8000), 'DEL report'),
+        ...always(around(300), 'INCR count'),
+        ...always(around(5000), 'INCR count', { reply: '-ERR Now and then' }),
+      ]);
+      return found?.verdict === 'survived' ? [] : `${seed}: ${found?.summary}`;
+    });
+    expect(wrong.flat()).toEqual([]);
+  },
+);

@@ -2,6 +2,7 @@
 import type { ListedClient } from '../../../src/domain/parse/client-list';
 import { forwardedEvidence, releasePrograms } from '../../../src/domain/programs/forwarded-evidence';
 import { judge } from '../../../src/domain/programs/judge';
+import type { ExecutedCommand } from '../../../src/domain/programs/node-sample';
 import {
   type ProgramImpact,
   programSummary,
@@ -11,6 +12,7 @@ import { ProgramLog } from '../../../src/domain/programs/program-log';
 import { sampledEvidence } from '../../../src/domain/programs/sampled-evidence';
 import { TrafficLog } from '../../../src/domain/programs/traffic-log';
 import { render } from '../../../src/domain/text';
+import { CommandScanner } from '../../../src/redis/forwarder/command-scanner';
 import { Conversation } from '../../../src/redis/forwarder/conversation';
 import { client } from './looks';
 
@@ -102,6 +104,8 @@ export function forwarded(exchanges: readonly Exchange[]) {
 /** What a server counts and lists. */
 class Server {
   misses = 0;
+  #database = 0;
+  readonly executed: ExecutedCommand[] = [];
   readonly commands = new Map<string, { done: number; refused: number }>();
   readonly errors = new Map<string, number>();
   readonly refusals = new Map<string, number>();
@@ -109,6 +113,12 @@ class Server {
 
   execute({ at, line, reply = '', connection = '' }: Exchange): void {
     const command = line.replace(/ .*/, '').toLowerCase();
+    new CommandScanner((sent) => {
+      this.#database = sent.database ?? this.#database;
+      sent.sentAt = at;
+      if (!reply.startsWith('-READONLY'))
+        this.executed.push({ command: sent, source: connection, database: this.#database });
+    }).push(resp(line));
     this.misses += Number(reply === '$-1');
     const code = /^-(\w+)/.exec(reply)?.[1];
     const { done, refused } = this.commands.get(command) ?? { done: 0, refused: 0 };
@@ -128,7 +138,7 @@ class Server {
 }
 
 /** The same for a program that connects directly. */
-export function sampled(exchanges: readonly Exchange[]) {
+export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
   const log = new ProgramLog(true);
   const servers = { old: new Server(), new: new Server() };
   for (let at = START; at <= END; at += 250) {
@@ -143,6 +153,7 @@ export function sampled(exchanges: readonly Exchange[]) {
           clients: server.clients(at),
           commands: new Map(server.commands),
           refusals: new Map(server.refusals),
+          executed: hasMonitor ? server.executed.splice(0) : undefined,
           misses: server.misses,
           errors: new Map(server.errors),
         });
@@ -152,3 +163,6 @@ export function sampled(exchanges: readonly Exchange[]) {
   const period = { at: FAULT, until: END, shardOf: () => 0, held: [{ node: 'old', until: UNDONE }] };
   return sampledEvidence(log, [], period).map((one) => described(judge(one, period)))[0];
 }
+
+/** The same on servers that refuse MONITOR. */
+export const counted = (exchanges: readonly Exchange[]) => sampled(exchanges, false);

@@ -21,10 +21,10 @@ const MAY_BE_EMPTY = /pop|move|xread|exec|eval|fcall/;
 export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'key'>): string =>
   [keyName(name).toUpperCase(), ...(key === undefined ? [] : [patternOf(keyName(key))])].join(' ');
 
-/** A routine whose commands and replies are seen. */
-export class ForwardedRoutine extends Routine {
+/** A routine whose keys are seen. */
+export class KeyedRoutine extends Routine {
   /** The routines of the connection that last carried it. */
-  companions: ReadonlyMap<ForwardedRoutine, number> = new Map();
+  companions: ReadonlyMap<KeyedRoutine, number> = new Map();
   /** How many connections carried it when the fault began. */
   connectionsBefore = 0;
   /** Whether it has only ever written what a read had missed, and so ends when its cache is warm. */
@@ -43,14 +43,14 @@ export class ForwardedRoutine extends Routine {
 
 /** The routines of one family on one shard. */
 interface Group {
-  readonly patterns: Map<string, ForwardedRoutine>;
+  readonly patterns: Map<string, KeyedRoutine>;
   /** Stands for all of its patterns that are too rare by themselves. */
-  readonly assorted: ForwardedRoutine;
+  readonly assorted: KeyedRoutine;
   prunedAt: number;
 }
 
 /** Sorts the commands of one program by name and key pattern. Times are in ms since 1970. */
-export class ForwardedRoutines {
+export class KeyedRoutines {
   /** When its first command was answered. */
   since = Number.POSITIVE_INFINITY;
   readonly #groups = new Map<string, Group>();
@@ -61,7 +61,7 @@ export class ForwardedRoutines {
   #faultAt: number | undefined;
 
   /** Those that are judged. Rare patterns are left to their group if it has others, so that no single key is named. */
-  get all(): ForwardedRoutine[] {
+  get all(): KeyedRoutine[] {
     return [...this.#groups.values()].flatMap(({ patterns, assorted }) => {
       const regular = [...patterns.values()].filter(({ usual }) => usual);
       const hasFewRare = patterns.size - regular.length <= REGULAR_BURSTS && !assorted.usual;
@@ -93,7 +93,7 @@ export class ForwardedRoutines {
   }
 
   /** The routine by which a command is judged. */
-  of(command: ForwardedCommand, workload: Workload, database: number): ForwardedRoutine {
+  of(command: ForwardedCommand, workload: Workload, database: number): KeyedRoutine {
     const [own, assorted] = this.#find(command, workload, database);
     return !own.usual && assorted.usual ? assorted : own;
   }
@@ -104,11 +104,11 @@ export class ForwardedRoutines {
    */
   add(
     command: ForwardedCommand,
-    { kind, code, at: repliedAt }: ForwardedReply,
+    { kind, code, at: repliedAt }: Pick<ForwardedReply, 'kind' | 'code' | 'at'>,
     workload: Workload,
     { node, database }: { readonly node: string; readonly database: number },
     recoveredAt: number,
-  ): ForwardedRoutine[] {
+  ): KeyedRoutine[] {
     const [own, assorted] = this.#find(command, workload, database);
     const at = workload.waits ? repliedAt : command.sentAt;
     this.since = Math.min(this.since, at);
@@ -126,7 +126,7 @@ export class ForwardedRoutines {
    * Whether a routine that has not come back is still needed. Not if its cache is warm, or if the program has gone on to
    * other keys of its family, as with sessions or a key for each minute.
    */
-  isNeeded(routine: ForwardedRoutine, recoveredAt: number): boolean | 'perhaps' {
+  isNeeded(routine: KeyedRoutine, recoveredAt: number): boolean | 'perhaps' {
     if (routine.fillsCache) return (this.#misses.get(routine.pattern) ?? 0) >= REGULAR_BURSTS && 'perhaps';
     const relatives = [...this.#groups.values()]
       .filter(({ assorted }) => assorted.family === routine.family)
@@ -152,7 +152,7 @@ export class ForwardedRoutines {
     return recovery;
   }
 
-  #followCache(own: ForwardedRoutine, assorted: ForwardedRoutine, isEmpty: boolean): void {
+  #followCache(own: KeyedRoutine, assorted: KeyedRoutine, isEmpty: boolean): void {
     const { workload, pattern } = own;
     const misses = this.#misses.get(pattern) ?? 0;
     if (workload.kind === 'write' && misses > 0) this.#misses.set(pattern, misses - 1);
@@ -176,13 +176,13 @@ export class ForwardedRoutines {
     { name, key, sentAt }: ForwardedCommand,
     workload: Workload,
     database: number,
-  ): [own: ForwardedRoutine, assorted: ForwardedRoutine] {
+  ): [own: KeyedRoutine, assorted: KeyedRoutine] {
     const { pattern, stem } = this.#shapeOf(key);
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
     const verb = `${workload.kind} ${workload.kind === 'script' ? '' : name} ${database}`;
-    const create = (family: string, keys: string): ForwardedRoutine => {
+    const create = (family: string, keys: string): KeyedRoutine => {
       const words = [keyName(name).toUpperCase(), keys, database > 0 && `(database ${database})`];
-      const routine = new ForwardedRoutine(words.filter(Boolean).join(' '), workload, family, keys);
+      const routine = new KeyedRoutine(words.filter(Boolean).join(' '), workload, family, keys);
       if (this.#faultAt !== undefined) routine.beginFault(this.#faultAt, this.since);
       return routine;
     };

@@ -1,0 +1,98 @@
+import { getOrCreate } from '../cache';
+import { addressOf, type ListedClient } from '../parse/client-list';
+import { KNOWN_WAITING, waitsOnRequest } from '../parse/command-flags';
+import type { WorkEvidence } from './evidence';
+import { KeyedRoutines } from './keyed-routines';
+import type { ExecutedCommand, NodeSample } from './node-sample';
+import { isScript, isWork } from './work-kinds';
+import { Workload } from './workload';
+
+/** Reads after which a program may fill a cache. */
+const LOOKUP = /get|exists/;
+
+/** A sample may come between a read and its count. ms */
+const MISS_WITHIN_MS = 600;
+
+/** How many of its connections a program has on a shard, or on all; undefined if it is not back there at all. */
+export type ConnectionsOn = (shard: number | undefined) => 'all' | 'fewer' | undefined;
+
+/**
+ * The commands and key patterns of each program that connects directly, as MONITOR shows them. It shows no replies, and
+ * no command that waits. Programs are named by their keys, and times are in ms since 1970.
+ */
+export class MonitoredRoutines {
+  /** False once a node has not shown its commands. */
+  isComplete = true;
+  readonly #programs = new Map<string, KeyedRoutines>();
+  readonly #workloads = new Map<string, Workload>();
+  /** When a read on each node last found no key. */
+  readonly #missedAt = new Map<string, number>();
+
+  needsWatching(now: number): boolean {
+    return [...this.#programs.values()].some((routines) => routines.needsWatching(now));
+  }
+
+  beginFault(at: number): void {
+    for (const routines of this.#programs.values()) routines.beginFault(at);
+  }
+
+  /** @returns the programs that sent each command */
+  add(
+    shard: number,
+    { node, at, executed, waiting = KNOWN_WAITING }: NodeSample,
+    misses: number,
+    connected: ReadonlyMap<string, readonly ListedClient[]>,
+    recoveredAt: number,
+  ): Map<string, Set<string>> {
+    const senders = new Map<string, Set<string>>();
+    this.isComplete &&= executed !== undefined;
+    if (!executed) return senders;
+    if (misses > 0) this.#missedAt.set(node, at);
+    const mayMiss = at - (this.#missedAt.get(node) ?? 0) < MISS_WITHIN_MS;
+    const owners = new Map(
+      [...connected].flatMap(([key, clients]) => clients.map((one) => [addressOf(one), key])),
+    );
+    for (const one of executed) {
+      const { command, source, database } = one;
+      const { name, blocks, sentAt } = command;
+      const program = owners.get(source);
+      if (program === undefined || !isWork(name) || name.endsWith('subscribe')) continue;
+      getOrCreate(senders, name, () => new Set<string>()).add(program);
+      if (blocks || (waiting.has(name) && !waitsOnRequest(name))) continue;
+      const reply = { kind: mayMiss ? 'null' : 'value', code: undefined, at: sentAt } as const;
+      const routines = getOrCreate(this.#programs, program, () => new KeyedRoutines());
+      routines.add(command, reply, this.#workloadOf(one, shard), { node, database }, recoveredAt);
+    }
+    return senders;
+  }
+
+  evidence(program: string, connectionsOn: ConnectionsOn, now: number, recoveredAt: number): WorkEvidence[] {
+    const routines = this.#programs.get(program);
+    if (!routines) return [];
+    return routines.all.flatMap((routine) => {
+      const connections = connectionsOn(routine.shard);
+      if (!routine.isKnown || connections === undefined) return [];
+      const own = routine.evidence(now, recoveredAt, connections === 'fewer');
+      // Which reads found nothing is only a guess.
+      const change = own.change === 'slower' ? own.change : undefined;
+      const isBack = own.servedAgain === 'regularly';
+      const isNeeded =
+        (isBack && !change) || (!routine.fillsCache && routines.isNeeded(routine, recoveredAt));
+      return {
+        ...own,
+        change,
+        usual: isNeeded ? own.usual : undefined,
+        isCertain: isNeeded === true,
+        isInTrouble: !isBack,
+        hasClientMoved: connections === 'all',
+      };
+    });
+  }
+
+  #workloadOf({ command: { name, key } }: ExecutedCommand, index: number): Workload {
+    const kind = isScript(name) ? 'script' : LOOKUP.test(name) ? 'read' : 'write';
+    // A cluster client sends these to any node.
+    const shard = name === 'publish' || (key === undefined && name !== 'exec') ? undefined : index;
+    return getOrCreate(this.#workloads, `${kind} ${shard}`, () => new Workload(kind, shard, false));
+  }
+}

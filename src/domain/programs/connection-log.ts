@@ -52,7 +52,7 @@ export class ConnectionLog implements ConnectionListener {
       ...opened,
       ...{ name: '', library: '', libraryVersion: '', database: 0, firstUsedAt: 0, usedAt: 0 },
       ...{ work: new Map(), routines: new Map(), waitsIn: new Set(), waitedIn: new Set() },
-      ...{ queued: [], transactions: new Map() },
+      ...{ queued: [], subscriptions: new Map(), transactions: new Map() },
     };
     log.connections.add(this.#connection);
   }
@@ -103,6 +103,12 @@ export class ConnectionLog implements ConnectionListener {
       connection.queued = [];
       connection.transactions.delete(command);
     }
+    if (reply.kind === 'value' && command.name.endsWith('subscribe'))
+      (work?.program ?? this.#programs.find(connection))?.channels.add(
+        command,
+        connection.subscriptions,
+        reply.at,
+      );
     if (!work) {
       this.#onOtherReply(command, reply);
       return;

@@ -13,6 +13,8 @@ export interface ForwardedCommand {
   readonly blocks: boolean;
   /** How long it asks to wait, in ms; 0 is forever. */
   readonly blockMs?: number | undefined;
+  /** Those that it subscribes to or leaves. */
+  readonly channels?: readonly string[] | undefined;
   /** The argument of SELECT. */
   readonly database?: number | undefined;
   /** How many replicas WAIT or WAITAOF asks for. */

@@ -82,6 +82,9 @@ function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): Sit
     const [command] = isWaiting ? connection.unanswered() : [];
     return command && log.kinds.blocks(command) ? (log.routineOf(connection, command) ?? []) : [];
   });
+  const subscribed = connections
+    .filter((one) => log.isCurrent(one))
+    .map(({ subscriptions }) => subscriptions);
   const work = [
     ...[...program.workloads.values()].map((workload) => {
       const regular = routines.filter((one) => one.workload === workload && one.usual);
@@ -90,6 +93,7 @@ function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): Sit
     ...routines.flatMap(
       (routine) => routineEvidence(log, program, routine, blocked.includes(routine), now) ?? [],
     ),
+    ...program.channels.missing(subscribed, now - log.recoveredAt),
   ];
   const silent = program.pace.overdue(now);
   return {

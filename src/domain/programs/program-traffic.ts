@@ -8,6 +8,7 @@ import type { LeftConnection } from './left-connection';
 import { identityOf, type ProgramIdentity, programKey } from './program-identity';
 import type { Refusal } from './program-impact';
 import { ProgramPace } from './program-pace';
+import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
 import type { ClientBehavior } from './work-report';
 import type { Workload } from './workload';
 
@@ -17,6 +18,7 @@ export interface ProgramTraffic {
   /** By kind of work and shard. */
   readonly workloads: Map<string, Workload>;
   readonly routines: KeyedRoutines;
+  readonly channels: SubscribedChannels;
   readonly pace: ProgramPace;
   /** By node and code, the most recent last. */
   readonly refusals: Map<string, Refusal>;
@@ -59,6 +61,7 @@ export interface TrafficConnection extends OpenedConnection {
   firstUsedAt: number;
   usedAt: number;
   database: number;
+  readonly subscriptions: Subscriptions;
   /** Where it is blocked or subscribed, and where it has ever been. */
   readonly waitsIn: Set<Workload>;
   readonly waitedIn: Set<Workload>;
@@ -120,6 +123,7 @@ export class TrafficPrograms {
       pace: new ProgramPace(),
       refusals: new Map(),
       routines: new KeyedRoutines(),
+      channels: new SubscribedChannels(),
       losses: new Map(),
       left: [],
       behavior: {},

@@ -192,13 +192,17 @@ export class TrafficLog {
   }
 
   /** Notes what a program does regularly, which it has to do again. */
-  #learn({ workloads, routines, connections, pace }: ProgramTraffic, at: number): void {
+  #learn({ workloads, routines, channels, connections, pace }: ProgramTraffic, at: number): void {
     const current = [...connections].filter((one) => this.isCurrent(one));
     for (const connection of current) connection.left = undefined;
     Workload.beginFault([...workloads.values()], at, routines.since, (one) => this.waitersIn(one));
     for (const workload of workloads.values())
       workload.connectionsBefore = current.filter(({ waitedIn }) => waitedIn.has(workload)).length;
     routines.beginFault(at);
+    channels.beginFault(
+      at,
+      current.map(({ subscriptions }) => subscriptions),
+    );
     for (const routine of routines.all)
       routine.connectionsBefore = current.filter(
         (one) => at - (one.routines.get(routine) ?? 0) < CARRIED_MS,

@@ -7,6 +7,7 @@ type Layout =
   | 'none'
   | 'countAt1'
   | 'countAt2'
+  | 'channels'
   | 'queues'
   | 'move'
   | 'timeoutFirst'
@@ -31,6 +32,7 @@ const LAYOUTS: ReadonlyMap<string, Layout> = new Map([
   ...layouts(2, 'bitop memory object xgroup xinfo'),
   ...layouts('countAt1', 'lmpop msetex sintercard zdiff zinter zintercard zmpop zunion'),
   ...layouts('countAt2', 'eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
+  ...layouts('channels', 'psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe'),
   ...layouts('queues', 'blpop brpop bzpopmax bzpopmin'),
   ...layouts('move', 'blmove brpoplpush'),
   ...layouts('timeoutFirst', 'blmpop bzmpop'),
@@ -49,6 +51,7 @@ export class CommandSummary implements ForwardedCommand {
   key: string | undefined;
   blocks: boolean;
   blockMs: number | undefined;
+  channels: string[] | undefined;
   database: number | undefined;
   replicas: number | undefined;
   clientName: string | undefined;
@@ -98,6 +101,12 @@ export class CommandSummary implements ForwardedCommand {
     if (layout === 'subcommand') {
       this.subcommand = word.toLowerCase();
       return 0;
+    }
+    if (layout === 'channels') {
+      this.key ??= word;
+      this.channels ??= [];
+      this.channels.push(word);
+      return 1;
     }
     if (layout === 'select' || layout === 'wait') {
       this[layout === 'select' ? 'database' : 'replicas'] = Number(word) || 0;

@@ -195,3 +195,17 @@ test.each([forwarded, sampled, counted])(
     expect(wrong.flat()).toEqual([]);
   },
 );
+
+test.each([
+  ['all its channels', ['inbox:abc', 'orders', 'news'], 'survived', undefined],
+  ['all but one', ['inbox:abc', 'news'], 'failed', ['SUBSCRIBE orders']],
+  ['a new inbox and the others', ['inbox:xyz', 'orders', 'news'], 'survived', undefined],
+])('a program that subscribes again to %s', (_, again, verdict, missingWork) => {
+  const subscribe = (at: number, channels: string[]): Exchange => ({
+    at,
+    line: `SUBSCRIBE ${channels.join(' ')}`,
+    reply: channels.map((_, i) => `*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:${i + 1}`).join('\r\n'),
+  });
+  const found = forwarded([subscribe(START, ['news', 'orders', 'inbox:abc']), subscribe(TAKEOVER, again)]);
+  expect([found?.verdict, found?.missingWork]).toEqual([verdict, missingWork]);
+});

@@ -1,0 +1,66 @@
+import { keyName, stemOf } from '../cluster-check/key-names';
+import type { WorkEvidence } from './evidence';
+import type { ForwardedCommand } from './exchange';
+import { commandPattern } from './keyed-routines';
+
+/** A subscription that is younger than this may only be waiting for one reply. ms */
+const LASTING_MS = 2000;
+
+/** Channels need not have a pattern. */
+const MAX_CHANNELS = 200;
+
+/** The subscriptions of one connection, by command and channel pattern. */
+export type Subscriptions = Map<string, { readonly stem: string; readonly since: number }>;
+
+/** Notices if a program subscribes again to only some of its channels. Times are in ms since 1970. */
+export class SubscribedChannels {
+  #before: Subscriptions = new Map();
+  #faultAt = 0;
+  /** The prefixes of channels that come and go, and so are not expected back. */
+  readonly #changing = new Set<string>();
+  #leavesAll = false;
+
+  /** Takes in a command that a server has confirmed. @param own those of its connection */
+  add({ name, channels = [] }: ForwardedCommand, own: Subscriptions, at: number): void {
+    const isLeaving = name.includes('unsubscribe');
+    this.#leavesAll ||= isLeaving && channels.length === 0;
+    for (const key of channels) {
+      const [label, stem] = [commandPattern({ name: name.replace('un', ''), key }), stemOf(keyName(key))];
+      if (isLeaving) own.delete(label);
+      else if (!own.has(label) && own.size < MAX_CHANNELS) own.set(label, { stem, since: at });
+      const isNew = this.#faultAt > 0 && !this.#before.has(label);
+      if ((isLeaving || isNew) && this.#changing.size < MAX_CHANNELS) this.#changing.add(stem);
+    }
+  }
+
+  beginFault(at: number, current: readonly Subscriptions[]): void {
+    this.#before = new Map(current.flatMap((own) => [...own]));
+    this.#faultAt = at;
+  }
+
+  /** The channels that none of these connections has any more. */
+  missing(current: readonly Subscriptions[], quietMs: number): WorkEvidence[] {
+    // With more, it is chance which ones were kept.
+    const isKnown = !this.#leavesAll && this.#before.size < MAX_CHANNELS;
+    return [...this.#before]
+      .filter(([label]) => !current.some((own) => own.has(label)))
+      .map(([label, { stem, since }]) => {
+        const isLasting = isKnown && this.#faultAt - since >= LASTING_MS && !this.#changing.has(stem);
+        return {
+          label,
+          kind: 'subscription',
+          shard: undefined,
+          isCertain: true,
+          usual: isLasting ? { perSecond: 0, overdueMs: 0 } : undefined,
+          servedAgain: 'never',
+          quietMs,
+          missedSince: this.#faultAt,
+          isInTrouble: true,
+          hasClientMoved: false,
+          outage: { from: this.#faultAt, ms: 0 },
+          node: undefined,
+          connectedTo: undefined,
+        };
+      });
+  }
+}

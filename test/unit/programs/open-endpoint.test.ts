@@ -19,7 +19,10 @@ const before = topology('replication', [observed(0, master()), observed(1, repli
 
 /** A server that says its name. @returns its port */
 async function serve(name: string): Promise<number> {
-  const server = createServer((socket) => socket.end(name)).listen(0, '127.0.0.1');
+  const server = createServer((socket) => {
+    // The endpoint may close before it has read the name.
+    socket.on('error', (error) => expect(error).toMatchObject({ code: 'ECONNRESET' })).end(name);
+  }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   return (server.address() as AddressInfo).port;

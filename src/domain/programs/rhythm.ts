@@ -13,8 +13,8 @@ export const CHANCE = 0.001;
 /** Irregular work is too rare to judge if a silence of this length could still be chance. ms */
 export const MAX_OVERDUE_MS = 20_000;
 
-/** Gaps that differ by less than this factor come from a timer. */
-const TIMER_SPREAD = 1.2;
+/** Gaps that differ by less than this factor come from a timer. Two gaps are easily alike by chance. */
+const TIMER_SPREAD = { ofTwo: 1.06, ofMore: 1.2 };
 
 /** Work with shorter gaps than this shows to the second when it is interrupted. ms */
 const STEADY_GAP_MS = 1000;
@@ -43,6 +43,16 @@ const gapsOf = (bursts: readonly Burst[]): number[] =>
 function rateOf(bursts: readonly Burst[]): number {
   const ms = (bursts.at(-1)?.at ?? 0) - (bursts[0]?.at ?? 0);
   return ms > 0 ? (bursts.slice(0, -1).reduce((sum, { count }) => sum + count, 0) * 1000) / ms : 0;
+}
+
+/** The bursts that come independently of each other. Those in the first second of a batch are one occasion. */
+function occasionsOf(bursts: readonly Burst[]): Burst[] {
+  let batchAt = 0;
+  return bursts.filter(({ at }, i) => {
+    const before = bursts[i - 1];
+    if (!before || before.count < REGULAR_BURSTS || at - before.at >= 2 * BURST_MS) batchAt = at;
+    return at === batchAt || at - batchAt >= STEADY_GAP_MS;
+  });
 }
 
 /** When something has happened lately, in bounded memory. Times are in ms since 1970. */
@@ -131,20 +141,23 @@ export class Rhythm {
     if (!this.isGoingOn(now)) return undefined;
     const { times, keptSince, perSecond, longestGapMs } = this;
     const leadMs = times < KEPT_BURSTS ? Math.min(keptSince - watchedSince, MAX_OVERDUE_MS) : 0;
-    const gaps = gapsOf(this.#bursts);
+    const gaps = gapsOf(occasionsOf(this.#bursts));
+    const occasions = gaps.length + 1;
+    if (occasions < REGULAR_BURSTS) return undefined;
     const longest = Math.max(...gaps);
     const hasTimer =
-      Math.max(longest, now - this.lastAt) <= TIMER_SPREAD * Math.min(...gaps) &&
-      leadMs <= TIMER_SPREAD * longest;
+      Math.max(longest, now - this.lastAt) <=
+        TIMER_SPREAD[gaps.length > 2 ? 'ofMore' : 'ofTwo'] * Math.min(...gaps) &&
+      leadMs <= TIMER_SPREAD.ofMore * longest;
     if (hasTimer) return { perSecond, overdueMs: overdueAfterMs(longest), isSteady: true };
     // Of work that came at random n times in a period T, none comes in a further time t with a chance of (T / (T + t))^n.
-    const byChanceMs = (now - keptSince + leadMs) * (CHANCE ** (-1 / times) - 1);
+    const byChanceMs = (now - keptSince + leadMs) * (CHANCE ** (-1 / occasions) - 1);
     const isDyingDown = this.timesSince((keptSince + now) / 2) * 4 <= times && longestGapMs > STEADY_GAP_MS;
     if (byChanceMs > MAX_OVERDUE_MS || isDyingDown) return undefined;
     return {
       perSecond,
       overdueMs: Math.max(byChanceMs, overdueAfterMs(longestGapMs)),
-      isSteady: longest <= STEADY_GAP_MS && times > 2 * RECENT_GAPS,
+      isSteady: Math.max(...gapsOf(this.#bursts)) <= STEADY_GAP_MS && occasions > 2 * RECENT_GAPS,
     };
   }
 }

@@ -175,7 +175,7 @@ test('a program that waits for its own lock on the new master has not hung on th
 });
 
 test.each([forwarded, sampled, counted])(
-  '100 good programs with mixed, irregular work all pass: %$',
+  '100 good programs with mixed, irregular work all pass, and no pause counts as an interruption: %$',
   (observe) => {
     const wrong = Array.from({ length: 100 }, (_, seed) => {
       const random = randomFrom(seed);
@@ -188,9 +188,12 @@ test.each([forwarded, sampled, counted])(
         ...always(around(3000), 'EVAL s 1 limit'),
         ...always(around(8000), 'DEL report'),
         ...always(around(300), 'INCR count'),
+        ...always(around(4000), '').flatMap(({ at }) =>
+          every(15, [at, at + 700 * random()], 'XADD batch * a 1'),
+        ),
         ...always(around(5000), 'INCR count', { reply: '-ERR Now and then' }),
       ]);
-      return found?.verdict === 'survived' ? [] : `${seed}: ${found?.summary}`;
+      return found?.verdict === 'survived' && found.silentMs < 7000 ? [] : `${seed}: ${found?.summary}`;
     });
     expect(wrong.flat()).toEqual([]);
   },

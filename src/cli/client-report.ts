@@ -59,13 +59,17 @@ export function evidenceLines(programs: readonly ProgramImpact[]): string[] {
   });
 }
 
-/** The end of a report, which is all that a terminal may still show: what happened, and last of all the lines to add. */
+/** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
 export const verdictLines = (headline: Text, programs: readonly ProgramImpact[], shape: Shape): string[] => [
   ...wrapText(say(headline)),
-  ...programAdvice(programs, shape)
-    .sort((a, b) => a.code.length - b.code.length)
-    .flatMap((advice) => ['', ...wrapText(say(advice.what)), ...codeLines(advice).flatMap(wrapCode)]),
+  ...fixLines(programs, shape),
 ];
+
+/** A paragraph for each piece of advice, those with code last. */
+export const fixLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  programAdvice(programs, shape)
+    .sort((a, b) => a.code.length - b.code.length)
+    .flatMap((advice) => ['', ...wrapText(say(advice.what)), ...codeLines(advice).flatMap(wrapCode)]);
 
 export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
   programAdvice(programs, shape).flatMap((advice) => [

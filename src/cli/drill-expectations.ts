@@ -31,6 +31,8 @@ export interface Expectation {
   readonly failure?: string | undefined;
   /** What a terminal puts before the failure, if `what` would read as if it had passed. */
   readonly subject?: string;
+  /** Whether the headline about programs tells of the failure. It knows nothing of limits. */
+  readonly isInHeadline?: boolean;
 }
 
 export { lostWrites };
@@ -95,6 +97,7 @@ export function programExpectations(
     subject: distinctLabel(program, programs),
     of: 'program',
     failure: programFailure(program, limitMs),
+    isInHeadline: programVerdict(program) !== 'survived',
   }));
 }
 
@@ -116,13 +119,14 @@ export function runExpectations(
 ): Expectation[] {
   const failure = exitCode === undefined ? undefined : `it exited with ${exitCode}`;
   return [
-    { what: `${file} keeps running`, subject: command, failure },
+    { what: `${file} keeps running`, subject: command, failure, isInHeadline: true },
     ...(requests
       ? [
           {
             what: `${requests.url} answers`,
             subject: requests.url,
             failure: requestFailure(requests.summary, limitMs),
+            isInHeadline: !requests.summary.recovered,
           },
         ]
       : []),

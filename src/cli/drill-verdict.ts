@@ -16,7 +16,7 @@ import { exactDuration } from '../domain/format';
 import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { text } from '../domain/text';
-import { evidenceLines, verdictLines } from './client-report';
+import { evidenceLines, fixLines, verdictLines } from './client-report';
 import { type Expectation, expectationsOf, junitReport, type Limits } from './drill-expectations';
 import { writeText } from './files';
 import type { Invocation } from './invocation';
@@ -62,12 +62,16 @@ export const withVerdictOptions = (command: Command): Command =>
 export const holdOf = ({ hold, maxProgramOutage = 0 }: VerdictOptions): number =>
   hold ?? Math.min(Math.max(USUAL_HOLD_MS, maxProgramOutage), MAX_HOLD_MS);
 
-/** Tells a drill how much time it has, and whether the verdict depends on programs. */
+/** Tells a drill how much time it has, and whether the verdict depends on programs. Its steps are its phases. */
 export const drillOperation = (
-  { operation, deadlineAt }: Invocation,
+  { operation, out, deadlineAt }: Invocation,
   { maxProgramOutage }: Limits,
 ): OperationContext & { readonly deadline: DrillDeadline | undefined } => ({
   ...operation,
+  step(what) {
+    out.phase(what);
+    operation.step(what);
+  },
   deadline: deadlineAt === undefined ? undefined : { at: deadlineAt, maxProgramOutageMs: maxProgramOutage },
 });
 
@@ -80,19 +84,35 @@ const expectationLines = ({ what, failure, subject = what }: Expectation): strin
 export const requestNotes = (run: ProgramRun | undefined): string[] =>
   run?.requests ? [say(describeRequests(run.requests))] : [];
 
-/** The headline about programs must not be the last word if a check has failed although they came back. */
+/** The last line of a drill that has failed, with all reasons. It is not wrapped: logs are often cut to their last line. */
+function reasonLines(
+  report: Pick<DrillReport, 'programs' | 'run'>,
+  expectations: readonly Expectation[],
+): string[] {
+  const reasons = expectations.flatMap(({ what, failure, subject, isInHeadline }) => {
+    if (failure === undefined) return [];
+    if (isInHeadline) return say(programsHeadline(report));
+    return `${subject ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
+  });
+  return reasons.length === 0 ? [] : ['', ['The drill failed.', ...new Set(reasons)].join(' ')];
+}
+
+/** The checks, the fixes and the verdict. That programs came back must not be the last word if a check has failed. */
 export function closingLines(
   report: Pick<DrillReport, 'programs' | 'run' | 'shape'>,
   expectations: readonly Expectation[],
 ): string[] {
   const { programs = [], shape } = report;
-  const hasFailed = expectations.some(({ failure }) => failure !== undefined);
-  const headline = programsHeadline(report);
-  const verdict = hasFailed ? text('The drill failed. {0}', headline) : headline;
-  return [...expectations.flatMap(expectationLines), '', ...verdictLines(verdict, programs, shape)];
+  const reasons = reasonLines(report, expectations);
+  return [
+    ...expectations.flatMap(expectationLines),
+    ...(reasons.length > 0
+      ? [...fixLines(programs, shape), ...reasons]
+      : ['', ...verdictLines(programsHeadline(report), programs, shape)]),
+  ];
 }
 
-/** A drill for a terminal: the evidence, the checks, and then the verdict and the fix. */
+/** A drill for a terminal: the evidence, the checks, and then the fix and the verdict. */
 export function drillLines(report: DrillReport, expectations: readonly Expectation[]): string[] {
   const { programs = [], remarks = [], felt, run, shape } = report;
   const notes = [...remarks.map(say), ...requestNotes(run)];
@@ -107,6 +127,7 @@ export function drillLines(report: DrillReport, expectations: readonly Expectati
       ...notes.flatMap((note) => wrapText(note)),
       ...checks.flatMap(expectationLines),
       ...verdictLines(drillOutcome(report), programs, shape),
+      ...reasonLines(report, checks),
     ];
   const isUnjudged = !expectations.some(({ of }) => of === 'program');
   return [

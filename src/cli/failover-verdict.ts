@@ -5,7 +5,7 @@ import type { ProgramsReport } from '../domain/programs/program-impact';
 import { programsOutcome } from '../domain/programs/programs-outcome';
 import { adviceLines, evidenceLines } from './client-report';
 import { type Expectation, programExpectations } from './drill-expectations';
-import { closingLines, requestNotes, type VerdictOptions } from './drill-verdict';
+import { closingLines, requestNotes, type VerdictOptions, withFailedChecks } from './drill-verdict';
 import { writeText } from './files';
 import type { Invocation } from './invocation';
 import { junitXml } from './junit';
@@ -32,7 +32,7 @@ export async function giveFailoverVerdict(
   const notes = requestNotes(run);
   const advice = adviceLines(programs, shape);
   if (options.markdown) {
-    const markdown = markdownText(programsDocument(topology, report), say);
+    const markdown = withFailedChecks(markdownText(programsDocument(topology, report), say), expectations);
     await writeText(options.markdown, [markdown, ...notes.map((note) => `${note}\n`)].join('\n'));
   }
   if (options.junit) {

@@ -33,6 +33,10 @@ export class Output {
   /** Progress is for people who wait, and one line that is written over. */
   readonly #isWatched = process.stderr.isTTY === true && !process.env.CI;
   #hasProgress = false;
+  /** The templates of the phases so far. */
+  readonly #phases = new Set<string>();
+  /** What `--verbose` has printed in the current phase, if the command has phases. */
+  #told: Set<string> | undefined;
   readonly #closing = new AbortController();
   /** Aborted when nobody reads the results any more. */
   readonly closed: AbortSignal = this.#closing.signal;
@@ -57,8 +61,18 @@ export class Output {
     if (words !== '') process.stdout.write(`${terminalText(words)}\n`);
   }
 
+  /** Begins a phase of a long command. Where steps are not shown, as in a CI log, each phase gets one line. */
+  phase(what: Text): void {
+    if (this.#phases.has(what.key)) return;
+    this.#phases.add(what.key);
+    this.#told = new Set();
+    const { json, verbose } = this.#options;
+    // Scripts may read JSON from both outputs together.
+    if (!json && !verbose && !this.#isWatched) this.note(`${SIGNS.pending} ${say(what)}`);
+  }
+
   step(what: Text): void {
-    if (this.#options.verbose) this.note(say(what));
+    this.#tell(say(what));
     if (this.#options.verbose || !this.#isWatched) return;
     const line = terminalText(withoutSecrets(say(what))).slice(0, (process.stderr.columns || 80) - 1);
     process.stderr.write(`\r\x1b[K${line}`);
@@ -95,7 +109,12 @@ export class Output {
   });
 
   #tell(message: string): void {
-    if (this.#options.verbose) this.note(message);
+    if (!this.#options.verbose) return;
+    // A wait reports itself several times a second, with nothing new but its duration.
+    const gist = message.replace(/\b[\d.]+ (?:ms|s|min)\b/g, '');
+    if (this.#told?.has(gist)) return;
+    this.#told?.add(gist);
+    this.note(message);
   }
 }
 

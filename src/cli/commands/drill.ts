@@ -34,7 +34,7 @@ export function addCommands(program: Command): void {
         return giveVerdict(
           invocation,
           topology,
-          await proposal.run(drillOperation(invocation, options)),
+          await proposal.run(drillOperation(invocation, options), invocation.operation.step),
           options,
         );
       }),

@@ -82,7 +82,7 @@ test('a drill that is not as expected fails the job, with reports that say why',
   const [junit, markdown] = [join(folder, 'drill.xml'), join(folder, 'drill.md')];
   const limits = ['--max-outage', '100ms', '--max-lost', '1000'];
   const drill = await cli('drill', shop.name, ...limits, '--junit', junit, '--markdown', markdown);
-  expect(drill).toMatchObject({ code: 1, stderr: '' });
+  expect(drill).toMatchObject({ code: 1, stderr: expect.stringMatching(/^(… .*\n)+$/) });
   expect(drill.stdout).toContain('✖ Clients wait for 100 ms at most: they waited for ');
   expect(readFileSync(junit, 'utf8')).toMatch(
     /<testsuites tests="3" failures="1">.*<failure message="they waited/s,

@@ -55,3 +55,18 @@ test('texts below the entry points name no command, menu or view of the editor',
   expect(found.some(isTitle)).toBe(true);
   expect(found.filter((line) => !isTitle(line))).toEqual([]);
 });
+
+test('--verbose says each thing once in a phase, however long it goes on', () => {
+  const written: unknown[] = [];
+  const spy = vi.spyOn(process.stderr, 'write').mockImplementation((words) => written.push(words) > 0);
+  const out = new Output({ json: false, verbose: true });
+  for (const phase of [text('Freezing'), text('Unpausing')]) {
+    out.phase(phase);
+    for (const time of ['300 ms', '1.2 s', '12 s']) {
+      out.step(text('Waiting for {0}', time));
+      out.log.debug('no reply');
+    }
+  }
+  spy.mockRestore();
+  expect(written.join('')).toBe('Waiting for 300 ms\nno reply\n'.repeat(2));
+});

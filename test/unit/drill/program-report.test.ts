@@ -133,15 +133,12 @@ describe('in a terminal', () => {
   ];
 
   test.each(['ioredis 6.0.0', 'node-redis 6.3.1'])(
-    'the verdict and the fix for %s come last, within 100 columns',
+    'the fix for %s and then the verdict come last, and only the verdict may exceed 100 columns',
     (library) => {
       const drill = drillOf([{ ...hungProgram, library }, ...programs], { shape: 'cluster' });
       const lines = drillLines(drill, checksOf(drill));
-      expect(lines.filter((line) => line.length > 100)).toEqual([]);
-      expect(lines.findIndex((line) => line.startsWith('The drill failed. '))).toBeGreaterThan(
-        lines.findLastIndex((line) => line.startsWith('✖')),
-      );
-      expect(lines.at(-1)).toMatch(/^ {4}/);
+      expect(lines.slice(0, -1).filter((line) => line.length > 100)).toEqual([]);
+      expect(lines.slice(-3).join('\n')).toMatch(/^ {4}.*\n\nThe drill failed\. .*$/);
     },
   );
 

@@ -17,8 +17,9 @@ import { SIGNS, say } from './output';
 import { passwordArguments } from './password';
 import { CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
 import { runProgram } from './run-program';
+import { type SpringOptions, withSpring } from './spring-variables';
 
-export interface CheckRequest {
+export interface CheckRequest extends SpringOptions {
   readonly spec: Spec;
   /** The program and its arguments. */
   readonly words: readonly string[];
@@ -74,7 +75,7 @@ export async function checkProgram(
       code = await runProgram(
         program,
         args,
-        recording.variables ?? access.variables,
+        withSpring(recording.variables ?? access.variables, request),
         deadline,
         options.json ? 'stderr' : 'stdout',
       );
@@ -116,6 +117,7 @@ async function conclude(
   const access = [
     ...(spec.auth === 'none' ? [] : ['--auth', spec.auth, ...passwordArguments(options)]),
     ...(spec.tls ? ['--tls'] : []),
+    ...(request.spring ? ['--spring'] : []),
   ];
   const next = clusterCommand(
     ['--image', spec.image, ...access, ...(port === undefined ? [] : ['--port', String(port)])],

@@ -15,6 +15,7 @@ import { certificateFolder } from '../application';
 import { ENV_FORMATS, type EnvFormat, envLines } from '../env-formats';
 import { type Invocation, READS } from '../invocation';
 import { readingCommand } from '../options';
+import { SPRING, type SpringOptions, withSpring } from '../spring-variables';
 import { performOn } from '../topologies';
 
 /** By their names without the language, such as `ioredis`. */
@@ -25,6 +26,10 @@ const CLIENTS_BY_ID = new Map(
   ]),
 );
 
+interface EnvOptions extends SpringOptions {
+  readonly format: EnvFormat;
+}
+
 interface CodeOptions {
   readonly library: string;
   readonly clients: ClientLocation;
@@ -33,8 +38,9 @@ interface CodeOptions {
 export function addCommands(program: Command): void {
   readingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
     .addOption(new Option('--format <format>', 'for which shell or file').choices(ENV_FORMATS).default('sh'))
-    .action((name: string | undefined, { format }: { format: EnvFormat }, command: Command) =>
-      performOn(command, name, (invocation, topology) => env(invocation, topology, format), READS),
+    .option(...SPRING)
+    .action((name: string | undefined, options: EnvOptions, command: Command) =>
+      performOn(command, name, (invocation, topology) => env(invocation, topology, options), READS),
     );
 
   readingCommand(
@@ -60,10 +66,11 @@ export function addCommands(program: Command): void {
 async function env(
   { app, out, options }: Invocation,
   { id }: TopologySnapshot,
-  format: EnvFormat,
+  wanted: EnvOptions,
 ): Promise<void> {
-  const { variables } = await accessForPrograms(app.monitor, id, certificateFolder());
-  out.result(variables, options.json ? [] : envLines(variables, format));
+  const access = await accessForPrograms(app.monitor, id, certificateFolder());
+  const variables = withSpring(access.variables, wanted);
+  out.result(variables, options.json ? [] : envLines(variables, wanted.format));
 }
 
 async function printCode(

@@ -25,6 +25,7 @@ import { checkProgram } from '../run-check';
 import { type DrillOptions, PLANNED_FAILOVER, requestUrl, runWithDrill } from '../run-drill';
 import { runProgram } from '../run-program';
 import { type CommandRequest, requestOf, type SpecOptions, withSpecOptions } from '../spec-options';
+import { SPRING, withSpring } from '../spring-variables';
 import { randomName } from '../topology-fields';
 
 interface RunOptions extends SpecOptions, DrillOptions {
@@ -101,6 +102,7 @@ export function addCommands(program: Command): void {
       '--file <file>',
       'create the topology from a *.redis-topology.json; other options change what it says',
     )
+    .option(...SPRING)
     .option(
       '--keep-on-failure',
       'keep the topology, with its data and logs, if the program fails or times out',
@@ -204,6 +206,7 @@ async function run(
     freesFirstPort,
     seed: seed && { ...seed, onLoaded: onNote },
   };
+  if (drill !== undefined) out.phase(text('Preparing the topology'));
   const topology = options.reuse
     ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
     : await createTemporary(app, spec, request.anyPorts, operation, password, request.seed, {
@@ -232,7 +235,12 @@ async function run(
     if (options.checkCluster)
       code = await checkProgram(invocation, topology, { ...options, spec, words, accepted });
     else if (drill === undefined)
-      code = await runProgram(program, args, (opened ?? topology.access).variables, deadline);
+      code = await runProgram(
+        program,
+        args,
+        withSpring((opened ?? topology.access).variables, options),
+        deadline,
+      );
     else {
       // A program that ends before the drill has failed too.
       code = FAILED;

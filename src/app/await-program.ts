@@ -56,17 +56,36 @@ export function connectionsBefore({ listed }: ProgramsBefore, program: ProgramId
     .reduce((sum, one) => sum + one, 0);
 }
 
-/**
- * Waits until a program works with a topology so steadily that a fault would show.
- * @returns the name of a master that it uses, if any: breaking another one would prove nothing
- * @throws Failure if none does in time; Cancelled
- */
+/** Whether a program has connected since `before`. Without `traffic`, only connections that are still open show. */
+export async function hasConnected(
+  app: Application,
+  topology: TopologySnapshot,
+  traffic: TrafficLog | undefined,
+  before: ProgramsBefore,
+): Promise<boolean> {
+  const now = await programsBefore(app, topology, traffic);
+  return (
+    [...now.forwarded.keys()].some((one) => !before.forwarded.has(one)) ||
+    now.listed.some((one) => connectionsBefore(now, one) > connectionsBefore(before, one))
+  );
+}
+
+/** A program that has begun to work. */
+export interface StartingProgram {
+  /**
+   * Resolves once it works so steadily that a fault would show, with the name of a master that it uses, if any: breaking
+   * another one would prove nothing. Rejects with Cancelled.
+   */
+  readonly steady: Promise<string | undefined>;
+}
+
+/** Waits until a program works with a topology. @throws Failure if none does in time; Cancelled */
 export async function awaitProgram(
   { monitor }: Application,
   topology: TopologySnapshot,
   { timeoutMs, next, traffic, deadline, before }: ProgramWait,
   { signal, step }: OperationContext,
-): Promise<string | undefined> {
+): Promise<StartingProgram> {
   const { id, name, nodes } = topology;
   const what = text('Waiting for your program to use {0}', name);
   const observer = new ProgramObserver(monitor, id);
@@ -92,17 +111,21 @@ export async function awaitProgram(
         : 'it has not sent a command that reads, writes or subscribes',
     );
   const isSteady = (): boolean => traffic?.isSteady(Date.now()) || observer.isSteady();
-  try {
-    step(what);
-    await observer.start();
-    await waitUntil(what, test, { signal, timeoutMs, everyMs: 100, next });
+  const awaitSteady = async (): Promise<string | undefined> => {
     await rest(STARTING_MS, signal);
     // A program may read its settings long before it begins to work. The verdict says so if it never does.
     const end = steadyWaitEnd(deadline, Date.now());
     while (!isSteady() && Date.now() < end) await rest(100, signal);
     const used = [...(traffic?.nodesInUse(Date.now()) ?? []), ...observer.nodesInUse()];
     return used.find((one) => nodes.some((node) => node.name === one && observedRole(node) === 'master'));
-  } finally {
+  };
+  try {
+    step(what);
+    await observer.start();
+    await waitUntil(what, test, { signal, timeoutMs, everyMs: 100, next });
+  } catch (error) {
     observer.stop();
+    throw error;
   }
+  return { steady: awaitSteady().finally(() => observer.stop()) };
 }

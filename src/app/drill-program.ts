@@ -1,16 +1,24 @@
-import type { DrillDeadline } from '../domain/drill/deadline';
 import type { DrillReport } from '../domain/drill/drill-result';
 import { markStillRunning } from '../domain/drill/program-run';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { type Text, text } from '../domain/text';
+import { observedRole } from '../domain/topology';
+import type { DrillWork } from '../operations/drill/run-drill';
 import type { DrilledPrograms } from '../operations/drill/watch-programs';
 import type { Application } from './application';
-import { awaitProgram, connectionsBefore, programsBefore } from './await-program';
+import {
+  awaitProgram,
+  connectionsBefore,
+  hasConnected,
+  programsBefore,
+  type StartingProgram,
+} from './await-program';
 import type { BackgroundProgram } from './child-program';
 import type { FinishRun } from './drill';
 import { faultNamed } from './fault-names';
+import { type ConnectionHelp, withConnectionHint } from './first-connection';
 import type { ForwardedNodes } from './forward-nodes';
 import type { DrilledEndpoint } from './master-endpoint';
 import { proposeDrill } from './proposals/drill';
@@ -21,9 +29,7 @@ import { runningDrills, trackedBy } from './running-drills';
 const FIRST_COMMAND_MS = 60_000;
 
 /** A program that is started for a drill. */
-export interface ProgramToDrill {
-  /** What to call it. */
-  readonly command: string;
+export interface ProgramToDrill extends ConnectionHelp {
   /** Starts it with the addresses of `front`. @throws Failure */
   start(): Promise<BackgroundProgram>;
   /** What it is told to connect to instead of the nodes, if anything. */
@@ -34,12 +40,10 @@ export interface ProgramToDrill {
   readonly urlAdvice: Text;
 }
 
-export type ProgramWork = OperationContext & { readonly deadline?: DrillDeadline | undefined };
+export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'isDisposable'>;
 
-/** A program that works steadily with a topology. */
-interface WorkingProgram {
-  /** A master that it uses, if that is known. */
-  readonly node: string | undefined;
+/** A program that works with a topology. No fault may begin before it is steady. */
+interface WorkingProgram extends StartingProgram {
   readonly through: DrilledPrograms;
   /** Waits for its last requests, and says how it is doing. */
   readonly finish: FinishRun;
@@ -52,17 +56,18 @@ interface WorkingProgram {
 export async function withWorkingProgram<T>(
   app: Application,
   topology: TopologySnapshot,
-  { command, start, front, url, urlAdvice }: ProgramToDrill,
+  program: ProgramToDrill,
   work: ProgramWork,
   act: (program: WorkingProgram) => Promise<T>,
 ): Promise<T> {
+  const { command, start, front, url, urlAdvice } = program;
   const isEndpoint = front && 'endpoint' in front;
   const traffic = isEndpoint ? front.endpoint.traffic : front?.forwarders.traffic;
   const before = await programsBefore(app, topology, traffic);
   throwIfCancelled(work.signal);
   const { exited, stop } = await start();
   const load = url && new RequestLoad(url);
-  const awaitWork = async (): Promise<string | undefined> => {
+  const awaitWork = async (): Promise<StartingProgram> => {
     const { deadline } = work;
     const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited]) };
     const timeoutMs = deadline ? Number.POSITIVE_INFINITY : FIRST_COMMAND_MS;
@@ -73,7 +78,8 @@ export async function withWorkingProgram<T>(
   let wasCanceled = false;
   const finish: FinishRun = async (result) => {
     wasCanceled = work.signal.aborted;
-    const requests = wasCanceled ? undefined : await load?.finish(result.at);
+    const early = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
+    const requests = wasCanceled ? undefined : await load?.finish(result.at, early);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
     const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
     const programs = result.programs?.map((one) =>
@@ -81,17 +87,27 @@ export async function withWorkingProgram<T>(
     );
     return { ...result, programs, run };
   };
-  try {
-    const node = await awaitWork().catch((error: unknown) => {
-      if (!exited.aborted || work.signal.aborted) throw error;
-      throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
-        next: text(
-          'A drill needs a program that keeps running and using the topology until the program is told to stop.',
-        ),
-      });
+  const explainExit = (error: unknown): never => {
+    if (!exited.aborted || work.signal.aborted) throw error;
+    throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
+      next: text(
+        'A drill needs a program that keeps running and using the topology until the program is told to stop.',
+      ),
     });
+  };
+  try {
+    const isConnected = (): Promise<boolean> => hasConnected(app, topology, traffic, before);
+    const starting = await withConnectionHint(
+      awaitWork().catch(explainExit),
+      program,
+      isConnected,
+      work.signal,
+    );
+    const steady = starting.steady.catch(explainExit);
+    // It may reject before `act` awaits it, or after `act` has failed for a reason of its own.
+    steady.catch(() => {});
     const result = await act({
-      node,
+      steady,
       finish,
       through: isEndpoint ? { ...front, exited } : { traffic, exited },
     });
@@ -120,9 +136,13 @@ export async function drillProgram(
   const begun = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
   return runningDrills.track(topology.id, begun, (tracker) => {
     const work = trackedBy(tracker, operation);
-    return withWorkingProgram(app, topology, program, work, async ({ node, through, finish }) => {
+    return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
+      const masters = topology.nodes.filter((one) => observedRole(one) === 'master');
+      // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
+      const node = masters.length === 1 && program.front ? undefined : await steady;
       const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
-      return proposal.run(work, report);
+      const starting = { ...work, programStarted: steady };
+      return proposal.run(starting, report);
     });
   });
 }

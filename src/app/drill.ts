@@ -27,7 +27,7 @@ export const bystanderWarnings = (monitor: Application['monitor'], victim: NodeS
   );
 
 /** Adds to the result of a drill how the program that was started for it is doing. */
-export type FinishRun = <T extends Pick<DrillReport, 'at' | 'programs'>>(
+export type FinishRun = <T extends Pick<DrillReport, 'at' | 'programs' | 'demotedEarly'>>(
   result: T,
 ) => Promise<T & { readonly run: ProgramRun }>;
 

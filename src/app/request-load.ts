@@ -13,6 +13,9 @@ const TIMEOUT_MS = 10_000;
 /** A server works again once this many requests in a row were answered in time. */
 const RECOVERED_AFTER = 4;
 
+/** What an early demotion of the old master takes from a server's time to recover. ms */
+const SAVED_MS = 10_000;
+
 /** Undefined unless it is an http or https URL without a login. */
 export function parseRequestUrl(given: string): URL | undefined {
   const url = URL.canParse(given) ? new URL(given) : undefined;
@@ -82,9 +85,16 @@ export class RequestLoad {
   /**
    * Sends enough further requests to show a recovery, and waits for the answers.
    * @param since earlier requests do not count, ms since 1970
+   * @param early given if the topology has recovered early, and out of the server's sight. The latest requests are then
+   *   proof enough. If they are not, the server gets the time that was saved, unless this is aborted
    */
-  async finish(since: number): Promise<Requests> {
-    await sleep((RECOVERED_AFTER + 1) * EVERY_MS);
+  async finish(since: number, early?: AbortSignal): Promise<Requests> {
+    const latest = this.#requests.slice(-RECOVERED_AFTER);
+    if (!early || !(await Promise.all(latest)).every(isGood)) {
+      for (const end = Date.now() + SAVED_MS; early && !early.aborted && Date.now() < end; )
+        await sleep(EVERY_MS);
+      await sleep((RECOVERED_AFTER + 1) * EVERY_MS);
+    }
     clearInterval(this.#timer);
     const requests = (await Promise.all(this.#requests)).filter(({ endedAt }) => endedAt >= since);
     return { url: this.#label, summary: summarizeRequests(requests) };

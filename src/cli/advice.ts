@@ -24,6 +24,7 @@ export const ACTION_NAMES: Readonly<Record<UserAction, string>> = {
   failover: '“failover”',
   getCaCertificate: '“redis-topology-lab env”',
   getPassword: '“redis-topology-lab env”',
+  openEndpoint: '“run --endpoint --drill freeze -- PROGRAM”',
   publishOn: '--publish-on',
   rebalance: '“rebalance”',
   removeNode: '“remove-node”',

@@ -7,17 +7,20 @@ import type { OpenEndpoint } from '../app/master-endpoint';
 import { parseRequestUrl } from '../app/request-load';
 import type { TemporaryTopology } from '../app/temporary-topology';
 import { openTopology } from '../app/topologies';
+import { connectionHint } from '../domain/drill/connection-hint';
 import { text } from '../domain/text';
+import { composeHint } from './compose-hint';
 import { runExpectations } from './drill-expectations';
 import { drillOperation, giveVerdict, holdOf, type VerdictOptions } from './drill-verdict';
 import { giveFailoverVerdict } from './failover-verdict';
 import type { Invocation } from './invocation';
 import { startInBackground } from './run-program';
+import { type SpringOptions, withSpring } from './spring-variables';
 
 /** What `--drill` takes beside the faults. It needs an endpoint. */
 export const PLANNED_FAILOVER = 'failover';
 
-export interface DrillOptions extends VerdictOptions {
+export interface DrillOptions extends VerdictOptions, SpringOptions {
   readonly request?: URL;
 }
 
@@ -42,14 +45,21 @@ export async function runWithDrill(
   options: DrillOptions,
   front: OpenEndpoint | ForwardedNodes | undefined,
 ): Promise<boolean> {
-  const { app, operation } = invocation;
+  const { app, out, operation } = invocation;
   const [file = '', ...args] = words;
   const topology = await openTopology(app, id, operation);
   const limits = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options };
-  const [holdMs, work] = [holdOf(options), drillOperation(invocation, limits)];
+  const holdMs = holdOf(options);
+  const work = { ...drillOperation(invocation, limits), isDisposable: true };
+  const command = commandLabel(words);
+  const variables = withSpring((front ?? access).variables, options);
   const program: ProgramToDrill = {
-    command: commandLabel(words),
-    start: () => startInBackground(file, args, (front ?? access).variables),
+    command,
+    start: () => startInBackground(file, args, variables),
+    hint: async () =>
+      (await composeHint(process.argv.slice(2), words, variables, app.log)) ??
+      connectionHint(command, variables),
+    warn: (what) => out.warn(what),
     front,
     url: options.request,
     urlAdvice: text(
@@ -57,7 +67,7 @@ export async function runWithDrill(
     ),
   };
   if (fault !== PLANNED_FAILOVER || !front || !('endpoint' in front)) {
-    const report = await drillProgram(app, topology, program, { fault, holdMs }, work);
+    const report = await drillProgram(app, topology, program, { fault, holdMs }, work, operation.step);
     const more = report.run ? runExpectations(file, report.run, limits.maxProgramOutage) : [];
     return giveVerdict(invocation, topology, report, limits, more);
   }
@@ -66,7 +76,8 @@ export async function runWithDrill(
     topology,
     program,
     work,
-    async ({ through, finish }) => {
+    async ({ steady, through, finish }) => {
+      await steady;
       const found = await drillFailover(
         app,
         topology,

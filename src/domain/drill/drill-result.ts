@@ -70,6 +70,8 @@ export interface ClientImpact {
 export interface DrillResult extends Pick<DrillPlan, 'shape' | 'fault' | 'victim' | 'rescue'> {
   /** Set if the node was paused because it could not be disconnected alone. */
   readonly pausesInstead?: boolean;
+  /** Set if the old master was out of the program's reach, so that its demotion was not delayed as usual. */
+  readonly demotedEarly?: boolean;
   /** When the fault began, ms since 1970. */
   readonly at: number;
   /** How long the fault lasted, ms. */

@@ -15,6 +15,7 @@ import { disconnects, type Fault, faultWords } from '../../domain/drill/faults';
 import { DRILL_KEY, type DrillRecord } from '../../domain/drill/interrupted-drill';
 import { type DrillPlan, planDrill } from '../../domain/drill/plan-drill';
 import type { DrillStage } from '../../domain/drill/running-drill';
+import { isSingleServer, noFailoverTried, TRY_A_FAILOVER } from '../../domain/drill/single-server';
 import { type NodeRef, nodeByRef } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { formatDuration, shortContainerId } from '../../domain/format';
@@ -33,6 +34,7 @@ import { NotYet, waitUntil } from '../wait';
 import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
 import type { ProgramWatch } from './drill-programs';
 import { restoreSettings, settingsOf, settingsToCompare } from './drill-settings';
+import { EarlyDemotion } from './early-demotion';
 import { FaultWitness } from './fault-witness';
 import { beginFault, continueFault, endFault, recordOf } from './inject-fault';
 import { type DrilledPrograms, watchPrograms } from './watch-programs';
@@ -44,6 +46,10 @@ export interface DrillWork extends OperationContext {
   readonly deadline?: DrillDeadline | undefined;
   /** Programs that pass through it are judged by their commands and replies. */
   readonly through?: DrilledPrograms | undefined;
+  /** Resolves when a program that is still starting works steadily. The drill prepares itself meanwhile. */
+  readonly programStarted?: Promise<unknown>;
+  /** Set if the topology was created for this drill, and has no other users. */
+  readonly isDisposable?: boolean;
   /** Called when a stage begins, with a way to ask where the programs are from then on. */
   readonly onStage?: (stage: DrillStage, positions: () => ProgramPosition[], faultAt?: number) => void;
 }
@@ -69,7 +75,9 @@ export async function planPossibleDrill(
     : undefined;
   const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
   if (!('steps' in plan))
-    throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan));
+    throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
+      next: isSingleServer(topology) ? TRY_A_FAILOVER : undefined,
+    });
   if (fault === 'kill' || fault === 'restart')
     assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
   return plan;
@@ -98,11 +106,15 @@ export async function drill(
   const clients = new DrillClients(monitor, topology, plan);
   const programs = watchPrograms(monitor, topology, plan, work.through, work.deadline);
   const witness = new FaultWitness(monitor, topology, plan);
+  const demotion =
+    work.isDisposable && work.through && 'endpoint' in work.through
+      ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
+      : undefined;
   const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
   // Sentinels save their settings themselves.
   const forgets = (fault === 'kill' || fault === 'restart') && node.intended !== 'sentinel';
   const running = forgets ? await settingsOf(monitor, node) : undefined;
-  const remarks = [...plan.remarks];
+  const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
   const record = await recordOf(monitor, node, plan, clients.keys, running);
   const held = await holdRecord(engine, topologyId, containerOf(node).image, record);
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
@@ -116,8 +128,9 @@ export async function drill(
     work.step(text('Writing to {0}', plan.written.map((ref) => ref.name).join(', ')));
     await programs.start();
     await clients.begin(work.signal);
-    await programs.seeWorking(work.signal);
-    const { at, from, lastedMs, events } = await breakNode(
+    await work.programStarted;
+    await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
+    const { at, from, lastedMs, events, haveMoved } = await breakNode(
       monitor,
       record,
       plan,
@@ -128,7 +141,15 @@ export async function drill(
       if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
     });
     enter('recovery');
-    const trouble = await waitForRecovery(monitor, topology, clients, work);
+    work.step(text('Waiting for {0} to recover', topology.name));
+    const trouble = await waitForRecovery(
+      monitor,
+      topology,
+      clients,
+      work,
+      haveMoved ? demotion : undefined,
+    ).finally(() => demotion?.end());
+    if (demotion?.remark) remarks.push(demotion.remark);
     const outcomes = await programs.settled(at, work);
     enter('checking');
     work.step(text('Checking the written keys'));
@@ -148,6 +169,7 @@ export async function drill(
       settings,
       remarks,
       ...(pausesInstead && { pausesInstead }),
+      ...(demotion?.remark && { demotedEarly: true }),
     };
   } catch (error) {
     isBroken = error instanceof StillBroken;
@@ -181,6 +203,7 @@ async function breakNode(
     const afterMs = Math.round(performance.now() - from);
     events.push(...remarks.map((what) => ({ afterMs, what })));
   };
+  let haveMoved = false;
   try {
     await work.proveLock?.();
     work.step(begin(plan.victim.name));
@@ -190,17 +213,22 @@ async function breakNode(
     await witness.confirm(work.signal);
     const confirmed = performance.now();
     work.onStage?.('fault', () => programs.positions(), at);
+    if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
     let rescuedAt: number | undefined;
     for (let beforeMs = 0; ; ) {
       throwIfCancelled(work.signal);
       witness.assertLasting();
       const lastedMs = performance.now() - begun;
       const writingMs = Math.min(clients.calmMs, performance.now() - confirmed);
-      if (plan.rescue.kind === 'failover' && writingMs >= CALM_MS) rescuedAt ??= performance.now() - CALM_MS;
+      if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
+        rescuedAt = performance.now() - CALM_MS;
+        work.step(text('Holding the fault until your programs have moved'));
+      }
       // A script ends by itself after the planned time.
       const isOverdue = lastedMs >= plan.atMostMs && (rescuedAt === undefined || plan.fault === 'busy');
       const waiting =
         rescuedAt === undefined ? howTheyAre(clients) : programs.awaited(at, performance.now() - rescuedAt);
+      haveMoved = !waiting && rescuedAt !== undefined && performance.now() - rescuedAt < plan.holdMs;
       if (isOverdue || !waiting) break;
       work.report(waiting);
       await continueFault(monitor, record, plan.victim, { beforeMs, lastedMs }, work);
@@ -217,7 +245,7 @@ async function breakNode(
       }),
     );
   }
-  return { at, from, lastedMs: Math.round(performance.now() - from), events };
+  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved };
 }
 
 class StillBroken extends Failure {}
@@ -261,6 +289,7 @@ async function waitForRecovery(
   before: TopologySnapshot,
   clients: DrillClients,
   work: DrillWork,
+  demotion: EarlyDemotion | undefined,
 ): Promise<Text | undefined> {
   const usual = topologyHealth(before).level;
   const begun = Date.now();
@@ -277,6 +306,7 @@ async function waitForRecovery(
         sentence,
       );
     work.report(clients.waitingMs > 0 ? howTheyAre(clients) : text('Waiting for recovery: {0}', sentence));
+    await demotion?.attempt(now);
     await sleep(250);
   }
 }

@@ -1,4 +1,4 @@
-import { workspace } from 'vscode';
+import { window, workspace } from 'vscode';
 import { accessForPrograms } from '../../app/access';
 import { shellCommandLabel } from '../../app/child-program';
 import { drillProgram, type ProgramToDrill } from '../../app/drill-program';
@@ -7,11 +7,12 @@ import { proposeDrill } from '../../app/proposals/drill';
 import { parseRequestUrl } from '../../app/request-load';
 import { selectNode } from '../../app/select-node';
 import { assertPossible } from '../../domain/conditions';
+import { connectionHint } from '../../domain/drill/connection-hint';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import { MAX_ENTRIES } from '../../domain/timeline/timeline';
 import type { Command } from '../command-context';
-import { t } from '../localize';
+import { localize, t } from '../localize';
 import { chooseProgram, rememberedPrograms, rememberProgram } from './choose-program';
 import { confirm, runWithProgress } from './confirm';
 import { chooseFault } from './drill';
@@ -74,9 +75,12 @@ export const drillProgramCommand: Command = async (from, args) => {
         !opened && isOnlyPublishedHere(context, id)
           ? await forwardNodes(context, { id, access }, command, work)
           : undefined;
+      const { variables } = opened ?? forwarded ?? access;
       const toDrill: ProgramToDrill = {
         command,
-        start: () => terminal.start(program, (opened ?? forwarded ?? access).variables),
+        start: () => terminal.start(program, variables),
+        hint: async () => connectionHint(command, variables),
+        warn: (what) => void window.showWarningMessage(localize(what)),
         front: opened ? { endpoint: opened.endpoint, ...(oldConnections && { oldConnections }) } : forwarded,
         url: parseRequestUrl(program.url ?? ''),
         urlAdvice: text(

@@ -129,3 +129,24 @@ test('the override and the command that are printed for Compose pass, word for w
   expect(output).toMatch(/docker-compose came back after/);
   expect(code, output).toBe(0);
 });
+
+test('a planned failover that fails ends with the reason too', { tags: ['release'] }, async () => {
+  const drill = ['--endpoint', '--drill', 'failover', '--old-connections', 'keep', '--hold', '1s'];
+  const program = `${CONNECT} setInterval(() => redis.incr('n').catch(() => {}), 100);`;
+  const { code, stdout } = await cli(
+    'run',
+    '--image',
+    'redis:8.0',
+    '--shape',
+    'replication',
+    ...drill,
+    '--',
+    'node',
+    '-e',
+    program,
+  );
+  expect([code, stdout]).toEqual([
+    1,
+    expect.stringMatching(/reconnectOnError.*\n\nThe drill failed\. node [^\n]+\n$/s),
+  ]);
+});

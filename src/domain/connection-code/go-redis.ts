@@ -1,4 +1,4 @@
-import { GO_REDIS } from '../programs/client-libraries';
+import { GO_REDIS } from '../programs/go-library';
 import { doubleQuoted } from '../quoting';
 import {
   allMapped,
@@ -10,17 +10,17 @@ import {
   joined,
   PASSWORD_VARIABLE,
 } from './connection-info';
-import { failoverLines } from './failover-options';
+import { hasFailover } from './failover-options';
 
 /**
- * Code for go-redis 9; for a cluster, 9.18 and later. Its Dialer translates addresses: in a cluster client those of the nodes, in a failover client
+ * Code for go-redis 9. Its Dialer translates addresses: in a cluster client those of the nodes, in a failover client
  * those of masters and sentinels, including sentinels learned from other sentinels (`sentinelOptions`,
  * `masterReplicaDialer` in https://github.com/redis/go-redis/blob/master/sentinel.go). `TLSConfig` is ignored when a
  * custom dialer is set.
  */
 export function goRedisCode(info: ConnectionInfo): string {
   const mapped = info.natMap.length > 0;
-  const failover = failoverLines(GO_REDIS, info);
+  const failover = hasFailover(info) ? TIMEOUT : [];
   const common = [
     info.user && `Username: ${doubleQuoted(info.user)},`,
     info.password && `Password: os.Getenv("${PASSWORD_VARIABLE}"),`,
@@ -52,11 +52,23 @@ export function goRedisCode(info: ConnectionInfo): string {
     '    ctx := context.Background()',
     ...indented(4, client(info, common)),
     '    defer client.Close()',
+    ...indented(4, info.shape === 'cluster' ? RELOAD : []),
     ...(info.readOnly ? [] : WRITE),
     '    fmt.Println(client.Get(ctx, "greeting").Val())',
     '}',
   );
 }
+
+const TIMEOUT = [
+  '// Lets the client leave a master that has failed.',
+  '// Blocking commands such as BLPOP ignore it, so give them a short wait time instead of 0.',
+  `${GO_REDIS.timeout},`,
+];
+
+const RELOAD = [
+  '// Without this, the client can take a minute to find a new master.',
+  ...GO_REDIS.leave.cluster.split('\n'),
+];
 
 const WRITE = [
   '    if err := client.Set(ctx, "greeting", "hello", 0).Err(); err != nil {',

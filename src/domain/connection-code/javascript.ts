@@ -1,4 +1,4 @@
-import type { ClientLibrary } from '../programs/client-libraries';
+import type { ClientLibrary } from '../programs/client-library';
 import { singleQuoted } from '../quoting';
 import {
   type Address,

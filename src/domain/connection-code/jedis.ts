@@ -1,4 +1,4 @@
-import { JEDIS } from '../programs/client-libraries';
+import { JEDIS } from '../programs/java-libraries';
 import { doubleQuoted } from '../quoting';
 import {
   type Address,
@@ -9,7 +9,7 @@ import {
   joined,
   PASSWORD_VARIABLE,
 } from './connection-info';
-import { failoverLines } from './failover-options';
+import { handlerComment, hasFailover } from './failover-options';
 
 const hostAndPort = ({ host, port }: Address) => `new HostAndPort(${doubleQuoted(host)}, ${port})`;
 
@@ -30,6 +30,7 @@ export function jedisCode(info: ConnectionInfo): string {
     'import redis.clients.jedis.*;',
     '',
     ...config(info),
+    ...handlerComment(info, JEDIS.endpoint.onReadOnly),
     ...client(info),
     !info.readOnly && '    redis.set("greeting", "hello");',
     '    System.out.println(redis.get("greeting"));',
@@ -86,6 +87,13 @@ const TRUST = [
   '// java -Djavax.net.ssl.trustStore=redis.p12 -Djavax.net.ssl.trustStorePassword=changeit …',
 ];
 
+/** Other commands time out after 2 s by default. */
+const BLOCKING_TIMEOUT = [
+  '// Lets blocking commands such as BLPOP leave a master that has failed. It must be longer than they wait.',
+  '// It also ends quiet subscriptions, so give those a client without it.',
+  JEDIS.blocking.timeout(1),
+];
+
 function config(info: ConnectionInfo): string[] {
   const mapped = info.natMap.length > 0;
   const entries = info.natMap.map(
@@ -102,7 +110,7 @@ function config(info: ConnectionInfo): string[] {
       passwordFrom(info),
       mapped && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
       `.${JEDIS.name}(${doubleQuoted(CLIENT_NAME)})`,
-      ...failoverLines(JEDIS, info, '//', ''),
+      ...(hasFailover(info) ? BLOCKING_TIMEOUT : []),
     ]),
     '    .build();',
   ];

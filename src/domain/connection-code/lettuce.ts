@@ -1,4 +1,4 @@
-import { LETTUCE } from '../programs/client-libraries';
+import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from '../programs/java-libraries';
 import { doubleQuoted } from '../quoting';
 import {
   type Address,
@@ -9,7 +9,7 @@ import {
   joined,
   PASSWORD_VARIABLE,
 } from './connection-info';
-import { failoverComments, failoverOptions } from './failover-options';
+import { failoverComments, failoverOptions, handlerComment, hasFailover } from './failover-options';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
 
@@ -27,7 +27,7 @@ export function lettuceCode(info: ConnectionInfo): string {
     info.natMap.length > 0 && 'import io.lettuce.core.internal.HostAndPort;',
     info.natMap.length > 0 && 'import io.lettuce.core.resource.*;',
     info.tls && 'import java.io.File;',
-    info.shape === 'cluster' && 'import java.time.Duration;',
+    hasFailover(info) && 'import java.time.Duration;',
     'import java.util.*;',
     '',
   ];
@@ -37,13 +37,18 @@ export function lettuceCode(info: ConnectionInfo): string {
   return joined(
     ...imports,
     ...resolver(info),
+    ...failoverComments(failoverOptions(LETTUCE, info)).map((sentence) => `// ${sentence}`),
     ...uri(info),
     `${client} client = ${client}.create(${resources}${uris});`,
-    ...failoverComments(failoverOptions(LETTUCE, info)).map((sentence) => `// ${sentence}`),
     ...options(info),
-    `try (var connection = ${info.shape === 'sentinel' ? LETTUCE.leave.sentinel : 'client.connect()'}) {`,
+    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leave.sentinel : 'client.connect()'};`,
+    ...handlerComment(info, lettuceReconnect(...Object.values(LETTUCE_ERRORS))),
+    // The resource of a `try` could not be replaced by a new connection.
+    'try {',
     !info.readOnly && '    connection.sync().set("greeting", "hello");',
     '    System.out.println(connection.sync().get("greeting"));',
+    '} finally {',
+    '    connection.close();',
     '}',
     'client.shutdown();',
     info.natMap.length > 0 && 'resources.shutdown();',
@@ -75,7 +80,7 @@ function options({ shape, tls }: ConnectionInfo): string[] {
 
 function uri(info: ConnectionInfo): string[] {
   const one = ({ host, port }: Address, login = true) =>
-    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${ssl(info)}${login ? passwordFrom(info) : ''}${info.shape === 'sentinel' ? '' : NAMED}.build()`;
+    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${ssl(info)}${login ? passwordFrom(info) : ''}${info.shape === 'sentinel' ? '' : NAMED}${hasFailover(info) ? LETTUCE.timeout : ''}.build()`;
   switch (info.shape) {
     case 'cluster':
       return [
@@ -97,6 +102,7 @@ function uri(info: ConnectionInfo): string[] {
             ssl(info) || false,
             passwordFrom(info) || false,
             NAMED,
+            LETTUCE.timeout,
           ]),
           '    .build();',
         ];
@@ -108,6 +114,7 @@ function uri(info: ConnectionInfo): string[] {
           ...more.map(({ host, port }) => `.withSentinel(${doubleQuoted(host)}, ${port})`),
           info.password && passwordFrom(info),
           NAMED,
+          LETTUCE.timeout,
         ]),
         '    .build();',
       ];

@@ -1,52 +1,8 @@
-import { type Text, text } from '../text';
+import { text } from '../text';
+import type { ClientLibrary } from './client-library';
+import { GO_REDIS } from './go-library';
+import { JEDIS, LETTUCE } from './java-libraries';
 import { CLUSTER_WATCHDOG, PING_OPTIONS, PING_WATCHDOG } from './node-redis-watchdogs';
-
-/** Code for each shape in which a replica takes over. */
-type ByShape = Readonly<Partial<Record<'sentinel' | 'cluster', string>>>;
-
-/** The code with which programs that use a client library survive a failover. Advice and connection code both use it. */
-export interface ClientLibrary {
-  readonly title: string;
-  /** How it introduces itself (`CLIENT SETINFO lib-name`). For a framework, how its client does, which may be not at all. */
-  readonly reportsAs: RegExp;
-  /** If that is not enough to know it: what its client name or command line, or else one of its commands, looks like. */
-  readonly signs?: { readonly name: RegExp; readonly command?: RegExp };
-  /** Whether the tests in test/engine/programs prove its code. Otherwise that follows its documentation. */
-  readonly isTested: boolean;
-  /** The option that sets the client's name. */
-  readonly name?: string;
-  /** Options with which it leaves a master that has stopped answering; none if it does so by default. */
-  readonly leave: ByShape;
-  /** Set if that code is not options, but statements that follow the creation of the client. */
-  readonly leavesByWatchdog?: boolean;
-  /** Whether that code is known to move its subscriptions too. */
-  readonly movesSubscribers?: boolean;
-  /** How it leaves an old connection to an endpoint. */
-  readonly endpoint?: {
-    /** Options for one that is silent, and for one that gets READONLY. */
-    readonly timeout?: string;
-    readonly readOnly?: string;
-    /** If it has no such option: what to do where the errors of commands are caught. */
-    readonly onTimeout?: string;
-    readonly onReadOnly?: string;
-    /** Replaces the library's usual `reconnect`. */
-    readonly reconnect?: string;
-  };
-  /** What to know about those of its lines that contain this word. */
-  readonly caveat?: { readonly word: string; readonly text: Text };
-  /** Further code that those of its lines need that contain this word. */
-  readonly supplements?: readonly { readonly word: string; readonly why: Text; readonly line: string }[];
-  /** Creates a client that finds the current master. */
-  readonly follow: ByShape;
-  /** Calls a script on a server that may not have it. */
-  readonly script?: string;
-  /** Keeps it going when a connection breaks; none if it does so by default. */
-  readonly reconnect?: string;
-  /** Keeps it going after the errors of a demoted master, UNBLOCKED and READONLY, if they would end it. */
-  readonly resume?: string;
-  /** What to say instead of advising a timeout, if none makes it leave a silent master. */
-  readonly silenceAdvice?: Text;
-}
 
 /**
  * With failoverDetector, ioredis ends for good if a failover is announced while it is asking a sentinel for the master,
@@ -61,16 +17,20 @@ export const IOREDIS: ClientLibrary = {
   reportsAs: /^ioredis/i,
   isTested: true,
   name: 'connectionName',
+  blocking: { timeout: (wait) => `socketTimeout: ${(wait + 1) * 1000}` },
   endpoint: {
     timeout: 'socketTimeout: 2000',
     readOnly: "reconnectOnError: (error) => error.message.startsWith('READONLY') && 2",
   },
   leave: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
-  movesSubscribers: true,
-  caveat: {
-    word: 'failoverDetector',
-    text: text('Close the client with disconnect(): quit() leaves its connections to the sentinels open.'),
-  },
+  leavesWithAllWork: true,
+  lacksTcpTimeout: true,
+  caveats: [
+    {
+      word: 'failoverDetector',
+      text: text('Close the client with disconnect(): quit() leaves its connections to the sentinels open.'),
+    },
+  ],
   supplements: [
     {
       word: 'failoverDetector',
@@ -102,9 +62,17 @@ export const NODE_REDIS: ClientLibrary = {
       "if (error.message.startsWith('READONLY') && client.isReady) { client.destroy(); await client.connect(); }",
   },
   leave: { cluster: CLUSTER_WATCHDOG },
-  leavesByWatchdog: true,
-  movesSubscribers: true,
-  caveat: { word: '_slots', text: text('It uses _slots, which node-redis does not document.') },
+  places: [
+    {
+      word: '_slots',
+      text: text(
+        'No client option prevents that at every command rate. Add this between creating and connecting its client.',
+      ),
+    },
+  ],
+  leavesWithAllWork: true,
+  lacksTcpTimeout: true,
+  caveats: [{ word: '_slots', text: text('It uses _slots, which node-redis does not document.') }],
   supplements: [
     { word: 'createCluster', why: NEEDS_WATCHDOG, line: CLUSTER_WATCHDOG },
     { word: 'pingInterval', why: NEEDS_WATCHDOG, line: PING_WATCHDOG },
@@ -123,7 +91,9 @@ export const REDIS_PY: ClientLibrary = {
   isTested: true,
   name: 'client_name',
   endpoint: { timeout: 'socket_timeout=2', readOnly: 'retry_on_error=[redis.ReadOnlyError]' },
-  leave: { sentinel: 'socket_timeout=2', cluster: 'socket_timeout=2' },
+  timeout: 'socket_timeout=2',
+  blocking: { timeout: (wait) => `socket_timeout=${wait + 1}` },
+  leave: {},
   follow: {
     sentinel: 'Sentinel(sentinels, socket_timeout=2).master_for(master_name)',
     cluster: 'RedisCluster(startup_nodes=nodes, socket_timeout=2)',
@@ -131,63 +101,16 @@ export const REDIS_PY: ClientLibrary = {
   script: 'my_script = client.register_script(lua)',
 };
 
-export const JEDIS: ClientLibrary = {
-  title: 'Jedis',
-  reportsAs: /^jedis/i,
-  isTested: false,
-  name: 'clientName',
-  endpoint: { timeout: '.socketTimeoutMillis(2000)' },
-  leave: { sentinel: '.socketTimeoutMillis(2000)', cluster: '.socketTimeoutMillis(2000)' },
-  follow: {
-    sentinel: 'RedisSentinelClient.builder().masterName(masterName).sentinels(sentinels).build()',
-    cluster: 'RedisClusterClient.builder().nodes(nodes).build()',
-  },
-  script: 'client.eval(lua, keys, args)',
-};
-
-export const LETTUCE: ClientLibrary = {
-  title: 'Lettuce',
-  reportsAs: /^lettuce/i,
-  isTested: false,
-  name: 'RedisURI.clientName',
-  leave: {
-    sentinel: 'MasterReplica.connect(client, StringCodec.UTF8, uri)',
-    cluster:
-      'ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(5)).enableAllAdaptiveRefreshTriggers().build()',
-  },
-  follow: {
-    sentinel: 'RedisURI.Builder.sentinel(host, port, masterName).build()',
-    cluster: 'RedisClusterClient.create(uris)',
-  },
-  script: 'commands.eval(lua, outputType, keys, args)',
-  reconnect: 'ClientOptions.builder().autoReconnect(true).build()',
-};
-
-export const GO_REDIS: ClientLibrary = {
-  title: 'go-redis',
-  reportsAs: /^go-redis/i,
-  isTested: false,
-  name: 'ClientName',
-  endpoint: { timeout: 'ReadTimeout: 2 * time.Second' },
-  leave: {
-    sentinel: 'ReadTimeout: 2 * time.Second',
-    cluster: 'ReadTimeout: 2 * time.Second, ClusterStateReloadInterval: 2 * time.Second',
-  },
-  follow: {
-    sentinel:
-      'redis.NewFailoverClient(&redis.FailoverOptions{MasterName: masterName, SentinelAddrs: sentinels})',
-    cluster:
-      'redis.NewClusterClient(&redis.ClusterOptions{Addrs: nodes, ClusterStateReloadInterval: 2 * time.Second})',
-  },
-  script: 'redis.NewScript(lua).Run(ctx, client, keys, args...)',
-};
+/** It drops a silent connection after four times these timeouts. KeepAlive only sends pings. */
+const STACK_EXCHANGE_TIMEOUTS = 'SyncTimeout = 2000, AsyncTimeout = 2000';
 
 export const STACK_EXCHANGE: ClientLibrary = {
   title: 'StackExchange.Redis',
   reportsAs: /^SE\.Redis/i,
   isTested: false,
   name: 'ClientName',
-  endpoint: { timeout: 'KeepAlive = 5', readOnly: 'ConfigCheckSeconds = 5' },
+  timeout: STACK_EXCHANGE_TIMEOUTS,
+  endpoint: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnly: 'ConfigCheckSeconds = 5' },
   leave: {
     sentinel: 'KeepAlive = 5, ConfigCheckSeconds = 5',
     cluster: 'KeepAlive = 5, ConfigCheckSeconds = 5',
@@ -225,12 +148,14 @@ const PHPREDIS: ClientLibrary = {
   signs: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
   isTested: true,
   endpoint: { timeout: PHPREDIS_RECREATE, readOnly: PHPREDIS_RECREATE, reconnect: PHPREDIS_RECREATE },
-  caveat: {
-    word: 'unset',
-    text: text(
-      'Create a new client after each error: when phpredis reconnects by itself, it can hang on AUTH, or continue in database 0.',
-    ),
-  },
+  caveats: [
+    {
+      word: 'unset',
+      text: text(
+        'Create a new client after each error: when phpredis reconnects by itself, it can hang on AUTH, or continue in database 0.',
+      ),
+    },
+  ],
   leave: {},
   follow: {},
 };
@@ -242,6 +167,7 @@ const SIDEKIQ: ClientLibrary = {
   isTested: true,
   // It reconnects after READONLY by itself.
   endpoint: { timeout: 'config.redis = { timeout: 3 }' },
+  blocking: { timeout: (wait) => `config.redis = { timeout: ${wait + 1} }` },
   leave: {},
   follow: {
     sentinel: 'config.redis = { url: "redis://#{master_name}", sentinels: sentinels, role: :master }',
@@ -270,16 +196,10 @@ const GLIDE: ClientLibrary = {
   reportsAs: /^GlideJS/i,
   isTested: true,
   name: 'clientName',
-  // Its requestTimeout fails a command, but keeps the connection.
+  keepsConnection: true,
   endpoint: {
     onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE}`,
     onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE}`,
-  },
-  caveat: {
-    word: 'TimeoutError',
-    text: text(
-      'A closed GLIDE client keeps its connection to a frozen master, so a freeze drill reports a hang even with this code.',
-    ),
   },
   leave: {},
   follow: {},
@@ -287,7 +207,7 @@ const GLIDE: ClientLibrary = {
 
 /**
  * The first that fits a program is its library, so frameworks come before the clients that they use. Connection code uses
- * these options too. Test a new fix in `advice.test.ts` or `one-address.test.ts` of `test/engine/programs`.
+ * these options too. Test a new fix in `advice*.test.ts` or `one-address.test.ts` of `test/engine/programs`.
  */
 export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
   SIDEKIQ,

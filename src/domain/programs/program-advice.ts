@@ -2,20 +2,18 @@ import { formatCount } from '../format';
 import type { Shape } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
-import { CLIENT_LIBRARIES, type ClientLibrary, IOREDIS } from './client-libraries';
-import { countRange, isUnnamed, type ProgramImpact, programTitle, type Refusal } from './program-impact';
+import { CLIENT_LIBRARIES, IOREDIS } from './client-libraries';
+import { type ClientLibrary, type Fix, remarksOn } from './client-library';
+import { LETTUCE } from './java-libraries';
+import { countRange, isUnnamed, type ProgramImpact, programTitle } from './program-impact';
+import { SPRING_BOOT, springFixes } from './spring-boot-advice';
+import { oldMasterFixes, otherWaits, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
 
 /** What to change in a program. */
 export interface Advice {
   readonly what: Text;
   /** The code to copy, if the program's library is known and has some. It may have several lines. */
   readonly code: readonly { readonly library: string; readonly line: string }[];
-}
-
-/** Why a program failed, and which code of its library fixes that. */
-interface Fix {
-  readonly why: Text;
-  readonly line?: string | undefined;
 }
 
 /** Undefined if the program has not shown it: old servers and many libraries do not tell. Its advice is then general. */
@@ -42,24 +40,31 @@ export function adviceFor(
     fix,
     ...(library?.supplements ?? []).filter(({ word }) => fix.line?.includes(word)),
   ]);
-  return fixes.map(({ why, line }) => {
-    const hasCode = library !== undefined && line !== undefined;
-    const all = joinTexts([why, ...(hasCode ? caveatsOf(library, line) : [])], ' ') ?? why;
-    return {
-      what: text('{0}: {1}', programTitle(program, others), all),
-      code: hasCode ? [{ library: library.title, line }] : [],
-    };
+  const advise = ({ why, line }: Fix, title: string | undefined, caveats: readonly Text[] = []): Advice => ({
+    what: text('{0}: {1}', programTitle(program, others), joinTexts([why, ...caveats], ' ') ?? why),
+    code: title && line ? [{ library: title, line }] : [],
   });
+  return [
+    ...fixes.map((fix) =>
+      advise(fix, library?.title, library && fix.line ? caveatsOf(library, fix.line) : []),
+    ),
+    ...(library === LETTUCE ? springFixes(fixes).map((fix) => advise(fix, SPRING_BOOT)) : []),
+  ];
 }
 
-function caveatsOf({ title, signs, isTested, caveat, endpoint }: ClientLibrary, line: string): Text[] {
+function caveatsOf(
+  { title, signs, isTested, evidence, caveats, endpoint }: ClientLibrary,
+  line: string,
+): Text[] {
   return [
     // Signs can mislead.
     signs && text('The code is for {0}, which the program seems to use.', title),
     [endpoint?.onTimeout, endpoint?.onReadOnly].includes(line) &&
       text('Add this code where the program catches errors from commands.'),
-    !isTested && text('This code follows the documentation of {0}, and was not tested.', title),
-    caveat && line.includes(caveat.word) && caveat.text,
+    ...remarksOn(line, caveats),
+    !isTested &&
+      (remarksOn(line, evidence)[0] ??
+        text('This code follows the documentation of {0}, and was not tested.', title)),
   ].filter((one) => typeof one === 'object');
 }
 
@@ -83,32 +88,111 @@ export function programAdvice(programs: readonly ProgramImpact[], shape: Shape):
 export const codeLines = ({ code }: Advice): string[] => code.flatMap(({ line }) => line.split('\n'));
 
 function fixesOf(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
-  const { ending, hung, lostWrites, refusals, node } = program;
+  const { ending, refusals, node } = program;
   const code =
     ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
-  const isMisdirected = code === 'READONLY' || code === 'MOVED';
-  const isStuck = Boolean(hung || lostWrites || ending === 'silent') && ending !== 'disconnected';
-  const isBehindEndpoint = program.via === 'endpoint';
-  const fixes: (Fix | false)[] = [
-    ...losses(program),
-    isMisdirected && (isBehindEndpoint ? staysOnReplica(library) : fixedAddress(library, shape)),
-    ...(!isMisdirected && isStuck ? silenceFixes(program, library, shape) : []),
-    ending === 'stopped' && stopped(library, refusals.at(-1)),
-    code === 'NOSCRIPT' && {
-      why: text(
-        'the new master does not have the program’s script. Send the script again after a NOSCRIPT error.',
-      ),
-      line: library?.script,
-    },
-    code === 'NOPERM' && {
-      why: text(
-        'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
-        node ?? '?',
-      ),
-    },
-    ending === 'disconnected' && disconnected(program, library),
+  const facts = [...losses(program), ...otherWaits(program)];
+  if (ending === 'disconnected') return [...facts, disconnected(program, library)];
+  if (code === 'READONLY' || code === 'MOVED') return [...facts, ...misdirected(program, library, shape)];
+  return [
+    ...facts,
+    ...oldMasterFixes(program, library, shape),
+    ...(ending === 'stopped' ? [stopped(program, library)] : []),
+    ...(code ? [refused(code, node ?? '?', library)] : []),
+    ...forgottenState(program, code),
   ];
-  return fixes.filter((fix) => fix !== false);
+}
+
+function misdirected(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
+  if (program.via === 'endpoint') return [staysOnReplica(library)];
+  // A client cannot learn of new slots while its question waits behind another command.
+  if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
+  return [tracksMaster(program, shape) ? { why: TRACKS_IN_VAIN } : fixedAddress(library, shape)];
+}
+
+function refused(code: string, node: string, library: ClientLibrary | undefined): Fix {
+  switch (code) {
+    case 'NOSCRIPT':
+      return {
+        why: text(
+          'the new master does not have the program’s script. Send the script again after a NOSCRIPT error.',
+        ),
+        line: library?.script,
+      };
+    case 'NOPERM':
+      return {
+        why: text(
+          'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
+          node,
+        ),
+      };
+    case 'NOAUTH':
+    case 'WRONGPASS':
+      return {
+        why: text(
+          'it is not logged in on {0} ({1}). Put the login into the client’s options, so that every new connection sends it, and define users identically on every node.',
+          node,
+          code,
+        ),
+      };
+    case 'NOGROUP':
+      return {
+        why: text(
+          'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
+          node,
+        ),
+      };
+    default:
+      return {
+        why: SERVER_STATES.has(code)
+          ? text(
+              '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
+              node,
+              code,
+            )
+          : text(
+              '{0} answers with {1} errors, which the program did not get before. Log the full error, and check whether the program relies on something that it sets up only at its start, such as a key or the state of a connection.',
+              node,
+              code,
+            ),
+      };
+  }
+}
+
+const SERVER_STATES = new Set([
+  'BUSY',
+  'CLUSTERDOWN',
+  'LOADING',
+  'MASTERDOWN',
+  'MISCONF',
+  'NOREPLICAS',
+  'OOM',
+  'TRYAGAIN',
+]);
+
+const CACHED_READ = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
+
+/** Work can also be missing because a new connection lacks what the program had set on the old one. */
+function forgottenState(
+  { missingWork = [], ending, cutShort }: ProgramImpact,
+  code: string | undefined,
+): Fix[] {
+  if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
+  const elsewhere = missingWork.filter((work) => / \(database \d+\)$/.test(work));
+  return [
+    elsewhere.length > 0 &&
+      (code === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(code)) &&
+      text(
+        '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
+        elsewhere.join(', '),
+      ),
+    ending !== 'refused' &&
+      missingWork.every((work) => CACHED_READ.test(work)) &&
+      text(
+        'if it caches {0} with CLIENT TRACKING, it may be serving stale values. After each reconnect, empty the cache and turn tracking on again.',
+        missingWork.join(', '),
+      ),
+  ].flatMap((why) => (why ? [{ why }] : []));
 }
 
 function disconnected({ via, stillRunning }: ProgramImpact, library: ClientLibrary | undefined): Fix {
@@ -164,41 +248,8 @@ const staysOnReplica = (library: ClientLibrary | undefined): Fix => ({
   line: library?.endpoint?.readOnly ?? library?.endpoint?.onReadOnly,
 });
 
-const SUBSCRIPTION = /^[PS]?SUBSCRIBE\b/;
-
-/** Whether a program that hangs needs a fix for its subscriptions, and for nothing else. */
-function subscriptionsOf(program: ProgramImpact): ProgramImpact['stuckSubscriptions'] {
-  const { work = [], stuckSubscriptions, lostWrites } = program;
-  // Who wrote to the old master has stayed there with its commands too.
-  if (stuckSubscriptions) return lostWrites ? 'also' : stuckSubscriptions;
-  if (!work.some((one) => SUBSCRIPTION.test(one))) return undefined;
-  return work.every((one) => SUBSCRIPTION.test(one)) ? 'only' : 'also';
-}
-
-/** A subscriber waits for no reply, so a timeout for commands does not help it. */
-function silenceFixes(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
-  if (library?.silenceAdvice) return [{ why: library.silenceAdvice }];
-  const isBehindEndpoint = program.via === 'endpoint';
-  const subscriptions = subscriptionsOf(program);
-  const forCommands = isBehindEndpoint ? staysOnSilentMaster(library) : unnoticedFailure(library, shape);
-  const isFixForAll = library?.movesSubscribers && !isBehindEndpoint && forCommands.line !== undefined;
-  if (isFixForAll || !subscriptions) return [forCommands];
-  const forSubscriptions = {
-    why: text(
-      'a subscription does not notice when its server stops responding, even with a socket timeout. Send PING regularly on the subscription’s connection, and subscribe again on a new connection if no reply comes.',
-    ),
-  };
-  return subscriptions === 'only' ? [forSubscriptions] : [forCommands, forSubscriptions];
-}
-
-const staysOnSilentMaster = (library: ClientLibrary | undefined): Fix => ({
-  why: text(
-    'it keeps waiting on a connection to a server that no longer responds. Set a socket timeout so that the program reconnects. The timeout must be longer than the wait time of its blocking commands.',
-  ),
-  line: library?.endpoint?.timeout ?? library?.endpoint?.onTimeout,
-});
-
-function stopped(library: ClientLibrary | undefined, last: Refusal | undefined): Fix {
+function stopped({ refusals, missingWork = [] }: ProgramImpact, library: ClientLibrary | undefined): Fix {
+  const last = refusals.at(-1);
   if (last && !last.doubtful && ['UNBLOCKED', 'READONLY'].includes(last.code))
     return {
       why: text(
@@ -208,9 +259,15 @@ function stopped(library: ClientLibrary | undefined, last: Refusal | undefined):
       line: library?.resume,
     };
   return {
-    why: text(
-      'a part of the program has stopped. Catch connection errors where the program waits for data, and retry.',
-    ),
+    why:
+      missingWork.length > 0
+        ? text(
+            'the part of the program that sends {0} has stopped. Catch connection errors inside its loop or scheduled task, and retry. If it has a client of its own, let that reconnect.',
+            missingWork.join(', '),
+          )
+        : text(
+            'a part of the program has stopped. Catch connection errors where the program waits for data, and retry.',
+          ),
   };
 }
 
@@ -227,25 +284,5 @@ function fixedAddress(library: ClientLibrary | undefined, shape: Shape): Fix {
         ? text('it uses a fixed address. Let it ask the sentinels for the master.')
         : text('it does not follow the cluster’s redirections. Use a cluster client.'),
     line: library?.follow[shape],
-  };
-}
-
-function unnoticedFailure(library: ClientLibrary | undefined, shape: Shape): Fix {
-  const line = shape === 'replication' ? undefined : library?.leave[shape];
-  if (line === undefined)
-    return {
-      why: text(
-        'set a timeout for replies, and make the program look up the master again when the timeout expires.',
-      ),
-    };
-  return {
-    why: library?.leavesByWatchdog
-      ? text(
-          'it does not notice when its master stops answering, and keeps using it. No client option prevents that at every command rate. Add this between creating and connecting its client.',
-        )
-      : text(
-          'it does not notice when its master stops answering, and keeps using it. Add this to the options of its client.',
-        ),
-    line,
   };
 }

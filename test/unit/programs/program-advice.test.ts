@@ -58,7 +58,6 @@ test.each([
   [{ library: 'GlideJS' }, 'where the program catches errors'],
   [{ name: 'php' }, 'phpredis, which the program seems to use'],
   [{ name: 'php' }, 'Create a new client after each error'],
-  [{ library: 'GlideJS' }, 'a freeze drill reports a hang even'],
   [{ name: 'celery' }, 'even with socket_timeout'],
 ])('the advice for %j has the words “%s”', (seen, words) => {
   const [advice] = adviceFor(hanging({ ...seen, via: 'endpoint' }), 'sentinel');
@@ -80,9 +79,17 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
     expect(pairs).toHaveLength(7);
     for (const { library, code } of pairs) {
       const written = code(info);
-      const lines = way === 'endpoint' ? Object.values(library.endpoint ?? {}) : [library.leave[way] ?? ''];
+      const { endpoint, blocking, defaultTimeout } = library;
+      // Jedis needs a timeout only for blocking commands.
+      const timeout =
+        (defaultTimeout && blocking?.timeout?.(1)) ||
+        (way === 'endpoint' ? endpoint?.timeout : library.timeout);
+      const lines = (
+        way === 'endpoint' ? Object.values({ ...endpoint, timeout }) : [library.leave[way], timeout]
+      ).filter((line) => line !== undefined);
       expect(written).toContain(CLIENT_NAME);
-      for (const option of lines.flatMap((line) => line.split(/, |[{}]/)))
+      // Lettuce's two handlers share one condition.
+      for (const option of lines.flatMap((line) => line.split(/, |if \(|\) \{|[{}\n]/)))
         expect(written).toContain(option.trim());
       for (const { word, line } of library.supplements ?? [])
         if (lines.join().includes(word))

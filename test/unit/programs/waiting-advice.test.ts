@@ -1,0 +1,157 @@
+import { expect, test } from 'vitest';
+import { adviceFor } from '../../../src/domain/programs/program-advice';
+import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
+import type { WaitedWork } from '../../../src/domain/programs/work-report';
+import { render } from '../../../src/domain/text';
+
+type Way = 'endpoint' | 'sentinel' | 'cluster';
+type Seen = Partial<ProgramImpact>;
+
+const COMMAND: WaitedWork = { work: 'INCR visits', kind: 'command', on: 'oldMaster' };
+const SUBSCRIPTION: WaitedWork = { work: 'SUBSCRIBE news', kind: 'subscription', on: 'oldMaster' };
+const SEARCH: WaitedWork = { work: 'FT.SEARCH books', kind: 'command', on: 'healthyNode', node: 'c' };
+const LOCK: WaitedWork = { work: 'EVAL lock', kind: 'command', on: 'program' };
+
+const blocked = (blockMs: number | undefined, work = 'BRPOP jobs'): Seen => ({
+  waited: [{ work, kind: 'blocking', on: 'oldMaster', blockMs }],
+});
+
+const MOVED_ON: Seen = { hung: false, waited: undefined };
+
+const refused = (code: string): Seen => ({
+  ...MOVED_ON,
+  ending: 'refused',
+  refusals: [{ node: 'a', code, times: 9 }],
+});
+
+const stopped = (work: string): Seen => ({ ...MOVED_ON, ending: 'stopped', missingWork: [work] });
+
+/** For a forwarded program whose ordinary command hung, unless `seen` says otherwise. */
+function advise(library: string, way: Way, seen: Seen) {
+  const program: ProgramImpact = {
+    ...{ name: 'api', library, user: '', host: '127.0.0.1', connections: 1, perSecond: 10, refusals: [] },
+    ...{ outcome: seen.ending ? 'gone' : 'back', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0 },
+    ...{ via: way === 'endpoint' ? way : 'forwarder', hung: true, waited: [COMMAND], behavior: {} },
+    ...seen,
+  };
+  const advice = adviceFor(program, way === 'cluster' ? way : 'sentinel');
+  return {
+    lines: advice.flatMap(({ code }) => code.map(({ line }) => line)),
+    words: advice.map(({ what }) => render(what)).join('\n'),
+  };
+}
+
+test.each<[string, Way, Seen, string[], string]>([
+  [
+    'jedis',
+    'endpoint',
+    blocked(1000),
+    ['.blockingSocketTimeoutMillis(3000)'],
+    'tried in a drill with Jedis 7.5.3',
+  ],
+  ['jedis', 'sentinel', blocked(5000), ['Millis(7000)'], 'BRPOP jobs keeps waiting'],
+  ['jedis', 'cluster', blocked(0), ['Millis(3000)'], 'BRPOP jobs waits without a time limit'],
+  ['jedis', 'endpoint', blocked(30_000), ['Millis(3000)'], 'waits up to 30 s'],
+  ['jedis', 'sentinel', blocked(undefined), ['Millis(3000)'], 'If it waits longer than 1 s'],
+  ['jedis', 'endpoint', {}, [], 'has a short timeout by default'],
+  ['jedis', 'endpoint', refused('READONLY'), ['getPool().clear()'], 'tested with a stand-in'],
+  [
+    'Lettuce',
+    'sentinel',
+    {},
+    ['MasterReplica', 'withTimeout', 'read-from=upstream'],
+    'instead of client.connect()',
+  ],
+  ['Lettuce', 'cluster', {}, ['PeriodicRefresh', 'withTimeout', 'refresh.period=5s'], 'were not tested'],
+  [
+    'Lettuce',
+    'cluster',
+    { behavior: { refreshesSlots: true } },
+    ['withTimeout', 'timeout=2s'],
+    'each RedisURI',
+  ],
+  [
+    'Lettuce',
+    'endpoint',
+    { behavior: { keepsSending: true } },
+    ['client.connect()', 'resetConnection'],
+    'only fails the command',
+  ],
+  [
+    'Lettuce',
+    'endpoint',
+    { ...blocked(1000), behavior: { keepsSending: true } },
+    ['client.connect()', 'resetConnection'],
+    'only fails the command',
+  ],
+  [
+    'Lettuce',
+    'endpoint',
+    refused('READONLY'),
+    ['instanceof RedisReadOnly', 'contains(RedisReadOnly'],
+    'Spring Boot',
+  ],
+  ['Lettuce', 'endpoint', { ...MOVED_ON, missingWork: ['GET price'] }, [], 'turn tracking on again'],
+  [
+    'go-redis',
+    'endpoint',
+    { ...blocked(0, 'XREADGROUP jobs'), lostWrites: 1 },
+    ['Block: time.Second'],
+    'Let it wait 1 s',
+  ],
+  ['go-redis', 'endpoint', blocked(1000), [], '10 s after its wait time'],
+  ['go-redis', 'sentinel', { waited: [SUBSCRIPTION], work: ['PUBLISH news'] }, ['pubsub.Ping'], 'Send PING'],
+  ['go-redis', 'cluster', {}, ['ReloadState'], 'after creating its client'],
+  ['SE.Redis', 'endpoint', {}, ['SyncTimeout = 2000, AsyncTimeout = 2000'], 'was not tested'],
+  ['redis-py', 'sentinel', blocked(2500), ['socket_timeout=4'], 'more than 2.5 s'],
+  [
+    'redis-py',
+    'sentinel',
+    { behavior: { closesAfterMs: 2000 } },
+    [],
+    'already closes a silent connection after 2.0 s',
+  ],
+  ['redis-py', 'sentinel', { behavior: { closesAfterMs: 15_000 } }, ['socket_timeout=2'], 'keeps using it'],
+  [
+    'redis-py',
+    'sentinel',
+    { ...MOVED_ON, lostWrites: 3, work: ['SUBSCRIBE news'] },
+    ['socket_timeout=2'],
+    'keeps using it',
+  ],
+  ['node-redis', 'endpoint', blocked(3000), ['pingInterval', 'watchdog'], 'Let it wait 1 s'],
+  ['ioredis', 'cluster', blocked(0), ['slotsRefreshInterval'], 'keeps using it'],
+  ['ioredis', 'sentinel', { behavior: { listensToSentinels: true } }, [], 'already keeps track'],
+  [
+    'ioredis',
+    'cluster',
+    { ...refused('MOVED'), behavior: { refreshesSlots: true } },
+    [],
+    'already keeps track',
+  ],
+  ['ioredis', 'cluster', { waited: [SEARCH] }, [], 'FT.SEARCH books waited on c'],
+  ['ioredis', 'cluster', { ...refused('MOVED'), waited: [SEARCH] }, [], 'FT.SEARCH books waited on c'],
+  ['ioredis', 'sentinel', { hung: false, waited: [LOCK] }, [], 'the program held back EVAL lock'],
+  ['ioredis', 'endpoint', stopped('RPUSH orders'), [], 'that sends RPUSH orders has stopped'],
+  ['ioredis', 'endpoint', stopped('RPUSH orders (database 2)'), [], 'may have continued in database 0'],
+  ['ioredis', 'endpoint', refused('NOGROUP'), [], 'XGROUP CREATE'],
+  ['ioredis', 'endpoint', refused('NOAUTH'), [], 'not logged in on a'],
+  ['ioredis', 'endpoint', refused('NOREPLICAS'), [], 'the state of the server'],
+  ['ioredis', 'endpoint', refused('WRONGTYPE'), [], 'a answers with WRONGTYPE errors'],
+])('%s, %s, %j gets the lines %j and the words “%s”', (library, way, seen, lines, words) => {
+  expect(advise(library, way, seen)).toEqual({
+    lines: lines.map((part) => expect.stringContaining(part)),
+    words: expect.stringContaining(words),
+  });
+});
+
+test.each<[string, Way, Seen, boolean]>([
+  ['', 'endpoint', {}, true],
+  ['Lettuce', 'cluster', {}, true],
+  ['ioredis', 'endpoint', { waited: [SUBSCRIPTION] }, true],
+  ['ioredis', 'endpoint', {}, false],
+  ['Lettuce', 'cluster', { via: undefined }, false],
+  ['Lettuce', 'cluster', { waited: [SEARCH] }, false],
+])('“%s”, %s, %j is told that the proxy defeats TCP timeouts: %s', (library, way, seen, isTold) => {
+  expect(advise(library, way, seen).words.includes('TCP_USER_TIMEOUT')).toBe(isTold);
+});

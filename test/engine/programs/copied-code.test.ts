@@ -13,6 +13,7 @@ import {
 } from '../../../src/domain/connection-code/connection-info';
 import { cli, succeed } from '../../fixtures/command-line';
 import { quickFailover } from '../../fixtures/fixture';
+import { buildGoProgram } from '../../fixtures/go-programs';
 import { topology } from '../../fixtures/offline/observed';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { currentRedisPy } from './current-redis-py';
@@ -21,7 +22,7 @@ const { create } = topologiesPerTest();
 
 const LIBRARIES = ['ioredis', 'node-redis', 'redis-py'] as const;
 
-type Library = (typeof LIBRARIES)[number];
+type Library = (typeof LIBRARIES)[number] | 'go-redis';
 
 const FAULTS = ['kill', 'freeze'] as const;
 
@@ -44,6 +45,23 @@ const PROGRAMS = LIBRARIES.flatMap((library) =>
     .map((pace) => ({ library, pace, name: `${CLIENT_NAME}-${library}-${pace}` })),
 );
 
+interface Program {
+  readonly library: Library;
+  readonly pace: Pace;
+  readonly name: string;
+}
+
+/** It has tests of its own, so that the others need no compiler. */
+const GO_PROGRAMS: readonly Program[] = [{ library: 'go-redis', pace: 'steady', name: CLIENT_NAME }];
+
+const goLoop = (pace: Pace): string => `
+    for ; ; time.Sleep(${PACES[pace].pauseMs} * time.Millisecond) {
+        if count, err := client.Incr(ctx, "${KEY}").Result(); err == nil {
+            fmt.Println(count)
+        }
+    }
+}`;
+
 const nodeLoop = (client: string, pace: Pace): string => `
 for (;;) {
   ${PACES[pace].isAwaited ? 'await ' : ''}${client}.incr('${KEY}').then(console.log, () => {});
@@ -61,16 +79,21 @@ const LAST_LINE = /(?:await )?(\w+)\.(?:quit|close|disconnect)\(\);\s*$/;
 
 async function commandOf(library: Library, pace: Pace, code: string): Promise<[string, ...string[]]> {
   if (library === 'redis-py') return [await currentRedisPy(), '-c', code + pythonLoop(pace)];
+  if (library === 'go-redis') return [await buildGoProgram(code.replace(/\}\s*$/, goLoop(pace)))];
   const endless = code.replace(LAST_LINE, (_, client: string) => nodeLoop(client, pace));
   return [process.execPath, '--input-type=module', '-e', endless];
 }
 
 /** Starts a program for each library and pace. @returns what waits until all have written four more times */
-async function startPrograms(codeOf: (library: Library) => Promise<string>): Promise<() => Promise<void>> {
-  const codes = await Promise.all(LIBRARIES.map(codeOf));
+async function startPrograms(
+  wanted: readonly Program[],
+  codeOf: (library: Library) => Promise<string>,
+): Promise<() => Promise<void>> {
+  const libraries = [...new Set(wanted.map(({ library }) => library))];
+  const codes = await Promise.all(libraries.map(codeOf));
   const programs = await Promise.all(
-    PROGRAMS.map(async ({ library, pace, name }) => {
-      const code = codes[LIBRARIES.indexOf(library)]?.replaceAll(CLIENT_NAME, name) ?? '';
+    wanted.map(async ({ library, pace, name }) => {
+      const code = codes[libraries.indexOf(library)]?.replaceAll(CLIENT_NAME, name) ?? '';
       const [program, ...args] = await commandOf(library, pace, code);
       const child = spawn(program, args);
       onTestFinished(() => void child.kill('SIGKILL'));
@@ -88,16 +111,20 @@ async function startPrograms(codeOf: (library: Library) => Promise<string>): Pro
   };
 }
 
-function expectSurvived(fault: string, { programs, lostWrites }: DrillResult): void {
+function expectSurvived(
+  wanted: readonly Program[],
+  fault: string,
+  { programs, lostWrites }: DrillResult,
+): void {
   // If the master took writes of the test clients with it, no program can be said to have lost none.
   const verdict = lostWrites === 0 ? 'survived' : expect.not.stringMatching('failed');
   expect
     .soft(
-      PROGRAMS.map(({ name }) => programs.find((program) => program.name === name)),
+      wanted.map(({ name }) => programs.find((program) => program.name === name)),
       `${fault}: ${programs.map(({ name, summary }) => `${name} ${summary}`).join('; ')}`,
     )
     .toMatchObject(
-      PROGRAMS.map(({ library, pace }) => ({
+      wanted.map(({ library, pace }) => ({
         library: expect.stringContaining(library),
         // Sampling cannot tell a short interruption from the usual pauses of a slow program.
         outcome: pace === 'steady' ? 'back' : expect.stringMatching(/back|unaffected/),
@@ -108,22 +135,23 @@ function expectSurvived(fault: string, { programs, lostWrites }: DrillResult): v
 
 const LONG = { timeout: 300_000 };
 
-test.each([
-  ['sentinel', quickFailover(2000)],
-  ['cluster', { nodeTimeoutMs: 2000 }],
-] as const)(
+const SHAPES = { sentinel: quickFailover(2000), cluster: { nodeTimeoutMs: 2000 } };
+
+async function drillDirectly(shape: keyof typeof SHAPES, wanted: readonly Program[]): Promise<void> {
+  const { name } = await create(shape, 'redis:8.6', { ...SHAPES[shape], clients: 'host' });
+  const working = await startPrograms(wanted, (library) => succeed('code', name, '--library', library));
+  for (const fault of FAULTS) {
+    await working();
+    const { stdout, stderr } = await cli('drill', name, '--fault', fault, '--json');
+    expect(stdout, stderr).toContain('programs');
+    expectSurvived(wanted, fault, JSON.parse(stdout));
+  }
+}
+
+test.each(['sentinel', 'cluster'] as const)(
   '%s: it survives a killed and a frozen master',
   { ...LONG, tags: ['release'] },
-  async (shape, changes) => {
-    const { name } = await create(shape, 'redis:8.6', { ...changes, clients: 'host' });
-    const working = await startPrograms((library) => succeed('code', name, '--library', library));
-    for (const fault of FAULTS) {
-      await working();
-      const { stdout, stderr } = await cli('drill', name, '--fault', fault, '--json');
-      expect(stdout, stderr).toContain('programs');
-      expectSurvived(fault, JSON.parse(stdout));
-    }
-  },
+  (shape) => drillDirectly(shape, PROGRAMS),
 );
 
 function endpointCode(library: Library, port: string | undefined): string {
@@ -132,14 +160,28 @@ function endpointCode(library: Library, port: string | undefined): string {
   return CLIENTS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
 }
 
-test('through an endpoint, it survives a killed and a frozen master', LONG, async () => {
+async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {
   await using redis = await startTopology({ image: 'redis:8.6', ...quickFailover(2000), endpoint: true });
-  const working = await startPrograms(async (library) => endpointCode(library, redis.env.REDIS_PORT));
+  const working = await startPrograms(wanted, async (library) => endpointCode(library, redis.env.REDIS_PORT));
   for (const fault of FAULTS) {
     await working();
-    expectSurvived(fault, await redis.drill({ fault, oldConnections: fault === 'kill' ? 'silent' : 'keep' }));
+    expectSurvived(
+      wanted,
+      fault,
+      await redis.drill({ fault, oldConnections: fault === 'kill' ? 'silent' : 'keep' }),
+    );
   }
-});
+}
+
+test('through an endpoint, it survives a killed and a frozen master', LONG, () =>
+  drillThroughEndpoint(PROGRAMS),
+);
+
+test.each(['sentinel', 'cluster', 'endpoint'] as const)(
+  '%s: the code for go-redis survives a killed and a frozen master',
+  { timeout: 600_000, tags: ['release', 'linux'] },
+  (way) => (way === 'endpoint' ? drillThroughEndpoint(GO_PROGRAMS) : drillDirectly(way, GO_PROGRAMS)),
+);
 
 /** Runs a burst, a pause and a blocking command before the code's last line, and expects no error and no lost connection. */
 async function expectUndisturbed(code: string, blockSeconds: number): Promise<void> {

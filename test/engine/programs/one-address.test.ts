@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CLIENT_LIBRARIES } from '../../../src/domain/programs/client-libraries';
+import { SPRING_BOOT } from '../../../src/domain/programs/spring-boot-advice';
 import { cli } from '../../fixtures/command-line';
 import { quickFailover } from '../../fixtures/fixture';
 import { currentRedisPy } from './current-redis-py';
@@ -11,12 +12,16 @@ import { glideModule, phpWithRedis, pythonWithCelery, sidekiqCommand } from './i
 
 const file = (name: string): string => join(__dirname, 'one-address', name);
 
+const STAND_IN = join(__dirname, 'advice', 'java-stand-in.mjs');
+
 /** The command of a program that runs this line. */
 const PROGRAMS = {
   'node-redis': async (...code) => ['node', file('node-program.mjs'), 'node-redis', ...code],
   GLIDE: async (line) => ['node', file('node-program.mjs'), await glideModule(), line],
   'redis-py': async (line) => [await currentRedisPy(), file('program.py'), line],
   phpredis: async (line) => [await phpWithRedis(), file('program.php'), line],
+  Jedis: async (line) => ['node', STAND_IN, 'jedis', 'INCR visits', line],
+  Lettuce: async (line) => ['node', STAND_IN, 'Lettuce', 'INCR visits', line],
   Celery: async (line) => [await pythonWithCelery(), file('worker.py'), line],
   Sidekiq: async (line) => [
     'env',
@@ -54,7 +59,9 @@ async function drill(how: readonly string[], hold: string, command: readonly str
 async function expectCured(library: Library, how: readonly string[], usual = '') {
   const before = await drill(how, '4s', await PROGRAMS[library](usual));
   const said = JSON.stringify(before.programs) + before.log.slice(-1500);
-  const code = before.programs.flatMap(({ advice }) => advice.flatMap((one) => one.code));
+  const code = before.programs
+    .flatMap(({ advice }) => advice.flatMap((one) => one.code))
+    .filter((one) => one.library !== SPRING_BOOT);
   expect([before.code, [...new Set(code.map((one) => one.library))]], said).toEqual([1, [library]]);
   const [line = '', ...supplements] = code.map((one) => one.line);
   const commandOf: (line: string, ...supplements: string[]) => Promise<string[]> = PROGRAMS[library];
@@ -76,6 +83,13 @@ test.for<Library>(['node-redis', 'redis-py', 'phpredis'])(
   '%s leaves a frozen master that requires a password',
   LONG,
   (library) => expectCured(library, ['--endpoint', '--auth', 'password', ...freeze(5000)]),
+);
+
+// A closed client keeps its connection, with the commands that timed out on it.
+test('GLIDE leaves a frozen master', LONG, () => expectCured('GLIDE', ['--endpoint', ...FREEZE]));
+
+test.for<Library>(['Jedis', 'Lettuce'])('a stand-in for %s leaves a demoted master', LONG, (library) =>
+  expectCured(library, planned('keep')),
 );
 
 // In a planned failover, UNBLOCKED would make it reconnect before its connections go silent.

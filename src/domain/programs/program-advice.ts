@@ -107,7 +107,10 @@ function misdirected(program: ProgramImpact, library: ClientLibrary | undefined,
   if (program.via === 'endpoint') return [staysOnReplica(library)];
   // A client cannot learn of new slots while its question waits behind another command.
   if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
-  return [tracksMaster(program, shape) ? { why: TRACKS_IN_VAIN } : fixedAddress(library, shape)];
+  if (tracksMaster(program, shape)) return [{ why: TRACKS_IN_VAIN }];
+  // The line that creates such a client is not enough to leave a silent master.
+  const needsMore = library?.keepsConnection && shape !== 'replication';
+  return [fixedAddress(library, shape), ...(needsMore ? oldMasterFixes(program, library, shape) : [])];
 }
 
 function refused(code: string, node: string, library: ClientLibrary | undefined): Fix {

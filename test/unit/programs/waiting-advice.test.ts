@@ -101,6 +101,13 @@ test.each<[string, Way, Seen, string[], string]>([
   ],
   ['go-redis', 'endpoint', blocked(1000), [], '10 s after its wait time'],
   ['go-redis', 'sentinel', { waited: [SUBSCRIPTION], work: ['PUBLISH news'] }, ['pubsub.Ping'], 'Send PING'],
+  [
+    'Lettuce',
+    'sentinel',
+    { ...refused('READONLY'), lostWrites: 3 },
+    ['Builder.sentinel', 'MasterReplica', 'withTimeout', 'sentinel.nodes'],
+    'fixed address',
+  ],
   ['go-redis', 'cluster', {}, ['ReloadState'], 'after creating its client'],
   ['SE.Redis', 'endpoint', {}, ['SyncTimeout = 2000, AsyncTimeout = 2000'], 'was not tested'],
   ['redis-py', 'sentinel', blocked(2500), ['socket_timeout=4'], 'more than 2.5 s'],

@@ -60,7 +60,7 @@ export async function drillRows(
     process.stdout.write(
       `${way}, ${name} | log: ${waitMs} ms | report: ${report?.verdict}: ${report?.summary}\n`,
     );
-    return { report, waitMs, said: `${name}: ${JSON.stringify(report)} ${errors}` };
+    return { report, waitMs, said: JSON.stringify({ name, report, errors }) };
   });
 }
 

@@ -67,14 +67,15 @@ async function lettuce() {
   let findMaster = () => FIRST;
   if (env.REDIS_SENTINELS) findMaster = await followSentinels(connections, timeoutMs);
   if (env.REDIS_CLUSTER_NODES) findMaster = followCluster(timeoutMs);
-  return async () => {
-    const master = await findMaster();
+  const sendTo = async (master) => {
     if (connections.get(master)?.status !== 'ready')
       connections.set(master, await connect(master, timeoutMs));
     const connection = connections.get(master);
     try {
       await within(timeoutMs, connection.call(...command));
     } catch (error) {
+      // It follows a redirect, but does not remember it.
+      if (error.message.startsWith('MOVED')) return sendTo(error.message.split(' ')[2]);
       const isHandled =
         error === TIMEOUT
           ? code.includes('instanceof RedisCommandTimeoutException')
@@ -86,6 +87,7 @@ async function lettuce() {
       throw error;
     }
   };
+  return async () => sendTo(await findMaster());
 }
 
 /** A plain connection asks the sentinels only when it connects. MasterReplica also listens to them. */

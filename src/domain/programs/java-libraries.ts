@@ -95,7 +95,10 @@ export const LETTUCE = {
     { word: 'MasterReplica', text: text('Use this instead of client.connect().') },
     {
       word: 'enablePeriodicRefresh',
-      text: text('Pass this to topologyRefreshOptions() of its ClusterClientOptions.'),
+      // A fault can come before the first refresh, and stall it.
+      text: text(
+        'Pass this to topologyRefreshOptions() of its ClusterClientOptions, unless it refreshes that often already.',
+      ),
     },
   ],
   caveats: [

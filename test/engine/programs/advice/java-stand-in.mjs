@@ -123,7 +123,8 @@ function followCluster(timeoutMs) {
     [, master] = /^\S+ (\S+)@.* 0-\d+/m.exec(views.findLast(({ value }) => value).value);
     if (periodMs > 0) setTimeout(refresh, periodMs);
   };
-  const loaded = refresh();
+  // Work begins after the first periodic refresh, so that the traffic shows one before the fault.
+  const loaded = refresh().then(() => sleep(periodMs));
   return () => loaded.then(() => master);
 }
 

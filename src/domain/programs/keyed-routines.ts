@@ -87,7 +87,8 @@ export class KeyedRoutines {
       if (isAssorted) assorted.rhythm = Rhythm.of([assorted, ...rare].map(({ rhythm }) => rhythm));
       assorted.beginFault(at, this.since);
       if (!isAssorted || assorted.rhythm.times < MIN_ASSORTED_BURSTS) assorted.usual = undefined;
-      else if (assorted.usual) assorted.usual = { ...assorted.usual, isSteady: false };
+      else if (assorted.usual)
+        assorted.usual = { ...assorted.usual, lateMs: assorted.usual.overdueMs, isSteady: false };
     }
     this.#faultAt = at;
   }

@@ -19,6 +19,9 @@ const TIMER_SPREAD = { ofTwo: 1.06, ofMore: 1.2 };
 /** Work with shorter gaps than this shows to the second when it is interrupted. ms */
 const STEADY_GAP_MS = 1000;
 
+/** How much later than usual even work may come without having been held up, ms. */
+const SLACK_MS = 500;
+
 /** After how long work is overdue that usually comes at least this often. ms */
 export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
 
@@ -27,6 +30,8 @@ export interface Usual {
   readonly perSecond: number;
   /** A longer silence is no chance. ms */
   readonly overdueMs: number;
+  /** If it comes later than this, it was held up. ms */
+  readonly lateMs: number;
   /** Whether it comes so often or so evenly that its gaps measure an interruption. */
   readonly isSteady: boolean;
 }
@@ -149,15 +154,20 @@ export class Rhythm {
       Math.max(longest, now - this.lastAt) <=
         TIMER_SPREAD[gaps.length > 2 ? 'ofMore' : 'ofTwo'] * Math.min(...gaps) &&
       leadMs <= TIMER_SPREAD.ofMore * longest;
-    if (hasTimer) return { perSecond, overdueMs: overdueAfterMs(longest), isSteady: true };
+    if (hasTimer)
+      return { perSecond, overdueMs: overdueAfterMs(longest), lateMs: longest + SLACK_MS, isSteady: true };
     // Of work that came at random n times in a period T, none comes in a further time t with a chance of (T / (T + t))^n.
     const byChanceMs = (now - keptSince + leadMs) * (CHANCE ** (-1 / occasions) - 1);
     const isDyingDown = this.timesSince((keptSince + now) / 2) * 4 <= times && longestGapMs > STEADY_GAP_MS;
     if (byChanceMs > MAX_OVERDUE_MS || isDyingDown) return undefined;
+    const overdueMs = Math.max(byChanceMs, overdueAfterMs(longestGapMs));
+    const restMs = Math.max(...gapsOf(this.#bursts));
+    const isSteady = restMs <= STEADY_GAP_MS && occasions > 2 * RECENT_GAPS;
     return {
       perSecond,
-      overdueMs: Math.max(byChanceMs, overdueAfterMs(longestGapMs)),
-      isSteady: Math.max(...gapsOf(this.#bursts)) <= STEADY_GAP_MS && occasions > 2 * RECENT_GAPS,
+      overdueMs,
+      lateMs: isSteady && restMs < 2 * BURST_MS ? restMs + SLACK_MS : overdueMs,
+      isSteady,
     };
   }
 }

@@ -9,9 +9,6 @@ const SLOWER = { withFewerConnections: 0.65, otherwise: 0.2 };
 /** How long it takes to measure a rate, ms. */
 const MEASURED_MS = 1500;
 
-/** How much later than usual steady work may come without having been held up, ms. */
-const SLACK_MS = 500;
-
 /** When a topology could serve programs again after a fault. Times are in ms since 1970. */
 export interface Recovery {
   /** Infinite until then. */
@@ -34,7 +31,7 @@ export class Routine {
   node: string | undefined;
   /** Whether it has met an error or a broken connection since it was last served. */
   isInTrouble = false;
-  #before = { gapMs: 0, longestGapMs: 0, perSecond: 0, at: 0 };
+  #before = { gapMs: 0, perSecond: 0, at: 0 };
   #outage = { from: 0, ms: 0 };
   /** Its highest rate since the recovery. Work that was back in full may get less for reasons of its own. */
   #bestPerSecond = 0;
@@ -47,12 +44,12 @@ export class Routine {
 
   /** @param watchedSince when the program began to work */
   beginFault(at: number, watchedSince: number): void {
-    const { medianGapMs: gapMs, longestGapMs, sustainedPerSecond: perSecond, times, keptSince } = this.rhythm;
+    const { medianGapMs: gapMs, sustainedPerSecond: perSecond, times, keptSince } = this.rhythm;
     this.usual = this.rhythm.usualAt(at, watchedSince);
     this.isKnown = times > 0;
     this.isInTrouble = false;
     this.replies.beginFault(keptSince);
-    this.#before = { gapMs, longestGapMs, perSecond, at };
+    this.#before = { gapMs, perSecond, at };
     this.#outage = { from: at, ms: 0 };
     this.#bestPerSecond = 0;
   }
@@ -66,10 +63,10 @@ export class Routine {
     const { perSecond, forMs } = this.rhythm.rateSince(recovery.at);
     if (forMs >= MEASURED_MS) this.#bestPerSecond = Math.max(this.#bestPerSecond, perSecond);
     // The program's first work shows when its client was back. This only adds to that if it came clearly later.
-    const { gapMs, longestGapMs } = this.#before;
-    const limitMs = this.usual.isSteady ? longestGapMs + SLACK_MS : this.usual.overdueMs;
+    const { gapMs } = this.#before;
     const isLate =
-      this.rhythm.timesSince(recovery.at) <= 2 && at - Math.max(lastAt, recovery.servedAt) > limitMs;
+      this.rhythm.timesSince(recovery.at) <= 2 &&
+      at - Math.max(lastAt, recovery.servedAt) > this.usual.lateMs;
     const ms = at - lastAt - gapMs;
     if (isLate && ms > this.#outage.ms) this.#outage = { from: lastAt + gapMs, ms };
   }

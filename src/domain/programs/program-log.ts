@@ -55,6 +55,8 @@ export interface ProgramRecord {
   readonly connections: ReadonlyMap<string, number>;
   /** When each connection was first and last seen to wait for data. */
   readonly consumers: ReadonlyMap<string, Pick<Span, 'from' | 'to'>>;
+  /** Since when the nodes that it used have responded without listing it, if they have. */
+  readonly leftAt?: number | undefined;
   /** The most connections at the same time. */
   readonly mostConnections: number;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
@@ -93,6 +95,7 @@ interface Tracked {
   refused: RefusedSpan[];
   readonly connections: Map<string, number>;
   readonly consumers: Map<string, Pick<Span, 'from' | 'to'>>;
+  leftAt?: number | undefined;
   mostConnections: number;
   readonly usualRates: Map<string, number>;
   readonly oldNodes: Set<string>;
@@ -202,7 +205,7 @@ export class ProgramLog {
   }
 
   /** Updates who is connected to a node. @returns the connections of each program */
-  #connected({ node, clients }: NodeSample): Map<Tracked, ListedClient[]> {
+  #connected({ node, at, clients }: NodeSample): Map<Tracked, ListedClient[]> {
     const found = new Map<Tracked, ListedClient[]>();
     for (const client of clients.filter(isProgram)) {
       const program = this.#tracked(identityOf(client));
@@ -213,8 +216,10 @@ export class ProgramLog {
     }
     for (const program of this.#programs.values()) {
       const count = found.get(program)?.length;
-      if (count === undefined) program.connections.delete(node);
-      else program.connections.set(node, count);
+      if (count !== undefined) {
+        program.connections.set(node, count);
+        program.leftAt = undefined;
+      } else if (program.connections.delete(node) && program.connections.size === 0) program.leftAt = at;
       const all = [...program.connections.values()].reduce((sum, one) => sum + one, 0);
       program.mostConnections = Math.max(program.mostConnections, all);
     }

@@ -2,6 +2,7 @@ import { SUBSCRIPTION } from './connection-work';
 import type { WorkEvidence } from './evidence';
 import { JOINED_MS } from './node-sample';
 import type { ProgramRecord, RefusedSpan, Span } from './program-log';
+import { overdueAfterMs } from './rhythm';
 
 export interface Period {
   /** When the event happened that may have affected programs, ms since 1970. */
@@ -40,7 +41,12 @@ export interface SampledWorkload {
   readonly refused: readonly RefusedSpan[];
 }
 
-export function workloadsOf({ served, refused }: ProgramRecord, { at, shardOf }: Period): SampledWorkload[] {
+/** Those that were going on at the event. */
+export function workloadsOf(
+  { served, refused, leftAt }: ProgramRecord,
+  { at, shardOf }: Period,
+): SampledWorkload[] {
+  if (leftAt !== undefined && leftAt < at) return [];
   const workloads = new Map<string, SampledWorkload>();
   for (const { part, node, from, to } of served) {
     const isSubscription = part === SUBSCRIPTION;
@@ -55,7 +61,16 @@ export function workloadsOf({ served, refused }: ProgramRecord, { at, shardOf }:
       refused: isSubscription ? [] : refused.filter((span) => covers(span.node) && span.to >= at),
     });
   }
-  return [...workloads.values()];
+  const lasting = [...workloads.values()].filter((workload) => !hadEnded(workload, at));
+  // A program that has nothing else may only be quiet.
+  return lasting.length > 0 ? lasting : [...workloads.values()];
+}
+
+/** Whether work had stayed away for unusually long before the event, as that of a program's start does. */
+function hadEnded({ served }: SampledWorkload, at: number): boolean {
+  const before = served.filter(({ from }) => from <= at);
+  const gaps = before.slice(1).map(({ from }, i) => from - (before[i]?.to ?? from));
+  return at - Math.max(...before.map(({ to }) => to)) > overdueAfterMs(Math.max(JOINED_MS / 2, ...gaps));
 }
 
 /** Whether a node served one of these spans before the event. */

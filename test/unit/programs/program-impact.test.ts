@@ -225,3 +225,21 @@ test('a connection of ours that has only sent its first PING is not a program', 
   expect(isProgram(greeting)).toBe(false);
   expect(isProgram({ ...greeting, ageSeconds: 3 })).toBe(true);
 });
+
+test('a shard that a program used only at its start is not expected to be used again', () => {
+  const log = observe({
+    a: (ms) => ({ clients: [client({ commands: sent(ms) })], sets: [sent(ms), 0] }),
+    b: (ms) => ({ clients: [client({ commands: 5, ageSeconds: 1, idleSeconds: sent(ms) / 10 })] }),
+  });
+  expect(impactsOf(log, { a: 0, b: 1 })).toMatchObject([{ outcome: 'unaffected' }]);
+});
+
+test('a program that has left before the event is not blamed', () => {
+  const log = observe({
+    a: (ms) => ({
+      clients: ms < -1000 ? [client({ commands: sent(ms), ageSeconds: 1 })] : [],
+      sets: [sent(ms), 0],
+    }),
+  });
+  expect(impactsOf(log)).toMatchObject([{ outcome: 'idle' }]);
+});

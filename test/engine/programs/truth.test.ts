@@ -44,8 +44,7 @@ function expectTruth(all: readonly Compared[]): void {
     // A job takes several writes.
     if (work !== 'queue')
       expect.soft(lost, `lost by ${name} at least`).toBeLessThanOrEqual(truth.lost + unseen);
-    // If a busy machine has held up a program before the fault, its interruption is only reported as a pause.
-    const waitMs = Math.max(...rows.map(({ silentMs, pauseMs = 0 }) => silentMs || pauseMs));
+    const waitMs = Math.max(...rows.map(({ silentMs }) => silentMs));
     expect.soft(Math.abs(waitMs - truth.waitMs), `wait of ${name}`).toBeLessThanOrEqual(WAIT_TOLERANCE_MS);
   }
   // A program that switches just as the old master answers gets a range, but the report must not hedge for all of them.

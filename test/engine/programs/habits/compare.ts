@@ -44,8 +44,8 @@ function expectTruth(row: string, { isFine, waitMs, lost }: Truth, program: Prog
   process.stdout.write(`${row} | log: ${own} | report: ${verdict}, ${silentMs} ms: ${summary}\n`);
   expect.soft(verdict, row).toBe(isFine ? 'survived' : 'failed');
   expect.soft(Math.abs(silentMs - waitMs), `wait of ${row}`).toBeLessThanOrEqual(TOLERANCE_MS);
-  // A client's own timeout may expire while prompt replies wait for its event loop, which no proxy can see.
-  const unheard = row.endsWith('impatient') ? Math.ceil(lost / 4) : 0;
+  // A client's own timeout may expire while a prompt reply is on its way.
+  const unheard = row.endsWith('impatient') && lost > 0 ? 1 : 0;
   expect.soft(lostWrites, `lost by ${row} at least`).toBeLessThanOrEqual(lost + unheard);
   expect.soft(lostWrites + possiblyLostWrites, `lost by ${row} at most`).toBeGreaterThanOrEqual(lost);
 }

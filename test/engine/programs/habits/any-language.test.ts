@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { cli } from '../../../fixtures/command-line';
 import { freePort } from '../../../lab/free-port';
-import { expectToPass, IMAGE } from './compare';
+import { expectToPass } from './compare';
+import { IMAGE } from './drill-side-by-side';
 import { habitCommand } from './habits';
 
 test('run says what to add for a web server that gets no requests', async () => {

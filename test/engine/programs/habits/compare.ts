@@ -1,117 +1,117 @@
 // Holds the verdicts on ordinary programs against their own logs: no false pass, no false blame, and waits within a second.
 import { expect, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library';
-import type { ProgramResult } from '../../../../src/cli/library-types';
 import { cli } from '../../../fixtures/command-line';
-import { quickFailover } from '../../../fixtures/fixture';
-import { forRelease, testRows } from '../../../fixtures/variants';
+import { describeRows, forRelease } from '../../../fixtures/variants';
 import { freePort } from '../../../lab/free-port';
-import { dataClient } from '../own-log';
-import { type Habit, habitCommand, type Language, NO_JOB, OwnLog, startHabit } from './habits';
+import { drillHabits, type Row } from './drill-habits';
+import { HOLD_MS, IMAGE, type Setting, SHAPES, TOLERANCE_MS } from './drill-side-by-side';
+import { type Habit, habitCommand, type Language, OwnLog } from './habits';
 
-export const IMAGE = 'redis:8.6';
+/** Their programs have several tasks, and their libraries introduce themselves, so that they get code as advice. */
+const MAIN_LANGUAGES: readonly Language[] = ['Node', 'Python', 'Go'];
 
-const HOLD_MS = 8000;
-
-/** A program that has been waiting for this long in the end does not work. ms */
-const DEAD_MS = 3000;
-
-const TOLERANCE_MS = 1000;
-
-const SHAPES = {
-  sentinel: { shape: 'sentinel', replicas: 1, ...quickFailover(2000) },
-  cluster: { shape: 'cluster', nodeTimeoutMs: 2000 },
-} as const;
-
-function habitsOf(language: Language, shape: keyof typeof SHAPES): Habit[] {
+function habitsOf(language: Language, [shape, , seen]: Setting): Habit[] {
+  const only = (applies: boolean, ...habits: Habit[]): Habit[] => (applies ? habits : []);
+  const partial = only(
+    MAIN_LANGUAGES.includes(language),
+    'task-returns',
+    'task-dies',
+    'task-dies-shared',
+    'new-errors',
+  );
+  if (seen === 'sampled') return partial;
   return [
     ...(['per-request', 'quiet', 'consumer-returns', 'consumer-ends', 'consumer-hangs'] as const),
-    ...(shape === 'sentinel' ? (['fixed-address', 'named-once'] as const) : []),
-    ...(language === 'Node' ? (['impatient'] as const) : []),
+    ...partial,
+    ...only(shape === 'sentinel', 'fixed-address', 'named-once'),
+    ...only(language === 'Node', 'impatient', 'own-lock'),
+    ...only(language === 'Node' && shape === 'sentinel', 'abandons', 'confirms', 'confirms-hangs'),
   ];
 }
 
-interface Truth {
-  readonly isFine: boolean;
-  readonly waitMs: number;
-  readonly lost: number;
-}
-
 /** Also prints a line, which `--verbose` shows. */
-function expectTruth(row: string, { isFine, waitMs, lost }: Truth, program: ProgramResult | undefined): void {
+function expectTruth({ habit, title, truth: { isFine, waitMs, lost }, program }: Row): void {
   const { verdict, silentMs = Number.NaN, lostWrites = 0, possiblyLostWrites = 0, summary } = program ?? {};
   const own = `${isFine ? 'fine' : 'failed'}, ${waitMs} ms, ${lost} lost`;
-  process.stdout.write(`${row} | log: ${own} | report: ${verdict}, ${silentMs} ms: ${summary}\n`);
-  expect.soft(verdict, row).toBe(isFine ? 'survived' : 'failed');
-  expect.soft(Math.abs(silentMs - waitMs), `wait of ${row}`).toBeLessThanOrEqual(TOLERANCE_MS);
+  process.stdout.write(`${title} | log: ${own} | report: ${verdict}, ${silentMs} ms: ${summary}\n`);
+  expect.soft(verdict, `${title}: ${JSON.stringify(program)}`).toBe(isFine ? 'survived' : 'failed');
+  expect.soft(Math.abs(silentMs - waitMs), `wait of ${title}`).toBeLessThanOrEqual(TOLERANCE_MS);
   // A client's own timeout may expire while a prompt reply is on its way.
-  const unheard = row.endsWith('impatient') && lost > 0 ? 1 : 0;
-  expect.soft(lostWrites, `lost by ${row} at least`).toBeLessThanOrEqual(lost + unheard);
-  expect.soft(lostWrites + possiblyLostWrites, `lost by ${row} at most`).toBeGreaterThanOrEqual(lost);
+  const unheard = habit === 'impatient' && lost > 0 ? 1 : 0;
+  expect.soft(lostWrites, `lost by ${title} at least`).toBeLessThanOrEqual(lost + unheard);
+  expect.soft(lostWrites + possiblyLostWrites, `lost by ${title} at most`).toBeGreaterThanOrEqual(lost);
 }
 
-/** Drills all habits of a language side by side. */
-async function expectHabits(
-  language: Language,
-  shape: keyof typeof SHAPES,
-  fault: 'freeze' | 'kill',
-): Promise<void> {
-  const command = await habitCommand(language);
-  let [from, undoneAt, to] = [0, 0, 0];
-  const onStep = (step: string): void => {
-    if (/^(Killing|Freezing)/.test(step)) from = Date.now();
-    if (/^(Starting \S+ again|Unpausing)/.test(step)) undoneAt ||= Date.now();
-    if (step === 'Checking the written keys') to = Date.now();
-  };
-  await using redis = await startTopology({ ...SHAPES[shape], image: IMAGE, forward: true, onStep });
-  const all = habitsOf(language, shape).map((habit) => {
-    const parts: Habit[] = habit.startsWith('consumer') ? [habit, 'producer'] : [habit];
-    return { habit, logs: parts.map((part) => startHabit(command, habit, part, redis.env)) };
-  });
-  const starting = () => all.flatMap(({ logs }) => logs).filter(({ done }) => done.length < 3);
-  await expect.poll(starting, { timeout: 60_000 }).toEqual([]);
+const linesOf = ({ program }: Row): string[] =>
+  program?.advice.flatMap(({ code }) => code.map(({ line }) => line)) ?? [];
 
-  const { programs, longestOutageMs } = await redis.drill({ fault, holdMs: HOLD_MS });
-  // Otherwise, the fault was undone as soon as the last program had moved, which may be before it could log that.
-  const hasHoldRunOut = undoneAt >= from + longestOutageMs + HOLD_MS - TOLERANCE_MS;
-  const hungAt = hasHoldRunOut ? undoneAt : undoneAt + TOLERANCE_MS;
-
-  const data = dataClient(redis.env).on('error', () => {});
-  for (const { habit, logs } of all) {
-    const [own, producer] = logs;
-    const kept = new Set(await data.smembers(`${habit}:{b}`));
-    const units = producer ? [] : (own?.unitsUntil(to) ?? []);
-    const lost = new Set(units.filter((unit) => !kept.has(unit)));
-    // A job that a replaced master hands out was never added, or is still there on the new one.
-    const waiting = await data.lrange(`${habit}:{b}:jobs`, 0, -1);
-    const added = new Set(producer?.unitsUntil(Date.now()).filter((unit) => !waiting.includes(unit)));
-    const counts = (unit: string): boolean =>
-      producer ? unit === NO_JOB || added.has(unit) : !lost.has(unit);
-    const waits = logs.flatMap((log) => log.waits(from, to, log === own ? counts : undefined));
-    const waitMs = Math.max(...waits.map(({ ms }) => ms));
-    const wasWaitingAt = (moment: number, forMs: number): boolean =>
-      waits.some(({ since, until, ms }) => since < moment && until >= moment && ms > forMs);
-    const isFine = lost.size === 0 && !wasWaitingAt(hungAt, HOLD_MS) && !wasWaitingAt(to, DEAD_MS);
-    const row = `${language}, ${shape}, ${fault}, ${habit}`;
-    expectTruth(
-      row,
-      { isFine, waitMs, lost: lost.size },
-      programs.find(({ name }) => name === habit),
-    );
+/** Checks that a habit did what it was written for, and that the report names the right cause. */
+function expectCause(row: Row): void {
+  const { habit, title, truth, program } = row;
+  const log = expect.soft(truth, `log of ${title}`);
+  const report = expect.soft(program, `report on ${title}`);
+  switch (habit) {
+    case 'per-request':
+    case 'task-returns':
+    case 'abandons':
+    case 'confirms':
+      log.toMatchObject({ isFine: true });
+      break;
+    case 'consumer-ends':
+      log.toMatchObject({ isFine: false });
+      break;
+    case 'confirms-hangs':
+      log.toMatchObject({ lost: 0 });
+      break;
+    case 'task-dies':
+    case 'task-dies-shared': {
+      const work = `SADD ${habit}:{b}`;
+      log.toMatchObject({ isFine: false, beats: true });
+      report.toMatchObject({ hung: false, missingWork: [work], summary: expect.stringContaining(work) });
+      break;
+    }
+    case 'new-errors':
+      log.toMatchObject({ isFine: false, beats: true, lastError: expect.stringContaining('NOGROUP') });
+      report.toMatchObject({
+        hung: false,
+        refusals: expect.arrayContaining([expect.objectContaining({ code: 'NOGROUP' })]),
+        summary: expect.stringContaining('NOGROUP'),
+      });
+      break;
+    case 'own-lock':
+      log.toMatchObject({
+        isFine: true,
+        lastError: 'locked',
+        waitMs: expect.toSatisfy((ms) => ms > HOLD_MS),
+      });
+      report.toMatchObject({ hung: false });
+      expect.soft(linesOf(row), `code for ${title}`).toEqual([]);
   }
-  const verdicts = Object.fromEntries(programs.map(({ name, verdict }) => [name, verdict]));
-  expect(verdicts).toMatchObject({ 'per-request': 'survived', 'consumer-ends': 'failed' });
-  expect(programs.map(({ name }) => name).sort()).toEqual(all.map(({ habit }) => habit).sort());
 }
 
-const RUN = Object.entries({ ...SHAPES.sentinel, image: IMAGE }).flatMap(([name, value]) => [
+/** Drills each row again that got code, with that code. No list says which: a program that cannot use its code fails. */
+async function expectCured(language: Language, setting: Setting, rows: readonly Row[]): Promise<void> {
+  const advised = rows
+    .map((row) => ({ habit: row.habit, lines: linesOf(row) }))
+    .filter(({ lines }) => lines.length > 0);
+  if (MAIN_LANGUAGES.includes(language) && rows.some(({ habit }) => habit === 'fixed-address'))
+    expect.soft(advised.map(({ habit }) => habit)).toContain('fixed-address');
+  if (advised.length === 0) return;
+  for (const [i, row] of (await drillHabits(language, setting, advised)).entries()) {
+    const title = `${row.title} with ${JSON.stringify(advised[i]?.lines)}`;
+    expectTruth({ ...row, title });
+    expect.soft(row.truth, `log of ${title}`).toMatchObject({ isFine: true });
+  }
+}
+
+const RUN = Object.entries({ ...SHAPES.sentinel, replicas: 1, image: IMAGE }).flatMap(([name, value]) => [
   '--set',
   `${name}=${value}`,
 ]);
 
 /** Kills the master of a program that is expected to survive. */
 export async function expectToPass(
-  row: string,
+  title: string,
   habit: Habit,
   options: readonly string[],
   words: readonly string[],
@@ -127,25 +127,46 @@ export async function expectToPass(
     ...words,
   );
   expect(stdout, stderr.slice(-1000)).not.toBe('');
-  const log = new OwnLog(habit);
+  const log = new OwnLog();
   for (const line of stderr.split('\n')) log.add(line);
   const waitMs = Math.max(...log.waits(log.done[0]?.at ?? 0, log.done.at(-1)?.at ?? 0).map(({ ms }) => ms));
   const [program, ...others] = JSON.parse(stdout).programs;
-  expectTruth(row, { isFine: true, waitMs, lost: 0 }, program);
+  expectTruth({ habit, title, truth: { isFine: true, waitMs, lost: 0 }, program });
   // Otherwise the fault came before it worked.
   expect(waitMs).toBeGreaterThan(1000);
   expect([code, others], JSON.stringify(JSON.parse(stdout).expectations)).toEqual([0, []]);
 }
 
+/** The first test may have to install a compiler, and the second to run both drills. */
+const LONG = { timeout: 400_000 };
+
 /** Declares the tests of one language. */
 export function testHabits(language: Language): void {
-  testRows<[keyof typeof SHAPES, 'freeze' | 'kill']>([
-    ['sentinel', 'freeze'],
-    forRelease(['sentinel', 'kill']),
-    forRelease(['cluster', 'kill']),
-  ])('%s, %s: the verdict on each habit agrees with its log', (shape, fault) =>
-    expectHabits(language, shape, fault),
-  );
+  const sampled = [
+    forRelease<Setting>(['sentinel', 'freeze', 'sampled']),
+    forRelease<Setting>(['cluster', 'kill', 'sampled']),
+  ];
+  describeRows<Setting>([
+    ['sentinel', 'freeze', 'forwarded'],
+    forRelease(['sentinel', 'kill', 'forwarded']),
+    forRelease(['cluster', 'kill', 'forwarded']),
+    ...(MAIN_LANGUAGES.includes(language) ? sampled : []),
+  ])('%s, %s, %s', (...setting) => {
+    const habits = habitsOf(language, setting).map((habit) => ({ habit }));
+    let drilled: Promise<Row[]> | undefined;
+    const rows = () => (drilled ??= drillHabits(language, setting, habits));
+
+    test('the verdict on each habit agrees with its log', LONG, async () => {
+      for (const row of await rows()) {
+        expectTruth(row);
+        expectCause(row);
+      }
+    });
+
+    test('no habit gets code with which it does not pass', { ...LONG, tags: ['release'] }, async () =>
+      expectCured(language, setting, await rows()),
+    );
+  });
 
   test('run waits for a program that needs 10 s to start', { tags: ['release'] }, async () => {
     const words = [...(await habitCommand(language)), 'shop', 'slow-start'];
@@ -153,14 +174,11 @@ export function testHabits(language: Language): void {
   });
 
   test('run sends a web server its requests', { tags: ['release'] }, async () => {
-    const [[interpreter, file], port] = await Promise.all([habitCommand(language), freePort()]);
+    const [command, port] = await Promise.all([habitCommand(language), freePort()]);
     const words =
-      language === 'PHP' ? ['-q', '-S', `127.0.0.1:${port}`, file] : [file, 'shop', 'web', `${port}`];
-    await expectToPass(
-      `${language}, run, web`,
-      'web',
-      ['--request', `http://127.0.0.1:${port}/`],
-      [interpreter, ...words],
-    );
+      language === 'PHP'
+        ? command.toSpliced(1, 0, '-q', '-S', `127.0.0.1:${port}`)
+        : [...command, 'shop', 'web', `${port}`];
+    await expectToPass(`${language}, run, web`, 'web', ['--request', `http://127.0.0.1:${port}/`], words);
   });
 }

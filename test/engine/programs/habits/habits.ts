@@ -1,8 +1,11 @@
-// Ordinary programs in four languages, and what their own logs say. Each prints "TIME ok UNIT" or "TIME error MESSAGE".
+// Ordinary programs in five languages, and what their own logs say. Each prints "TIME ok UNIT" or "TIME error MESSAGE".
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { onTestFinished } from 'vitest';
+import { Scratch } from '../../../fixtures/client-programs';
+import { buildGoProgram } from '../../../fixtures/go-programs';
 import { installPackages } from '../../../lab/debian';
 import { programOf } from '../../../lab/engines/program';
 import { median } from '../../../lab/median';
@@ -11,6 +14,7 @@ import { timedSay } from '../../../lab/say';
 import { currentRedisPy } from '../current-redis-py';
 import { phpWithRedis } from '../install-clients';
 import type { Variables } from '../own-log';
+import { addAdvice } from './add-advice';
 
 /**
  * - `per-request`: finds the master, connects, writes and closes, four times a second. `web` does so for each request.
@@ -20,6 +24,12 @@ import type { Variables } from '../own-log';
  * - `named-once`: names only its first connection.
  * - `slow-start`: reads its settings, and begins to work 10 s later.
  * - `consumer-…`: waits for the jobs of a `producer`. After an error it returns or ends, or it has no timeout and hangs.
+ * - `task-…`: writes beside a heartbeat that always returns. The task returns too, or dies once it fails or is late. It has a
+ *   client of its own, or shares that of the heartbeat.
+ * - `new-errors`: reads a stream beside a heartbeat. Once a read fails or is late, it uses a group that it never creates.
+ * - `abandons`: after a timeout, goes on with a new client, and leaves the old connection open with a write on it.
+ * - `confirms`: does the same, but repeats each write until WAIT confirms it. `confirms-hangs` has no timeout.
+ * - `own-lock`: cannot release its lock because of the fault, and asks the new master for it until it expires.
  */
 export type Habit =
   | 'per-request'
@@ -30,6 +40,12 @@ export type Habit =
   | 'named-once'
   | 'slow-start'
   | 'producer'
+  | 'new-errors'
+  | 'abandons'
+  | 'confirms'
+  | 'confirms-hangs'
+  | 'own-lock'
+  | `task-${'returns' | 'dies' | 'dies-shared'}`
   | `consumer-${'returns' | 'ends' | 'hangs'}`;
 
 async function rubyWithRedis(): Promise<string> {
@@ -44,14 +60,23 @@ const LANGUAGES = {
   Python: { interpreter: currentRedisPy, file: 'program.py' },
   PHP: { interpreter: phpWithRedis, file: 'program.php' },
   Ruby: { interpreter: rubyWithRedis, file: 'program.rb' },
+  Go: { interpreter: undefined, file: 'program.go' },
 };
 
 export type Language = keyof typeof LANGUAGES;
 
-/** @returns the interpreter and the program, which takes a client name and a habit @throws Unavailable */
-export async function habitCommand(language: Language): Promise<[string, string]> {
+/**
+ * @param lines code from a report, which is added to the program's source
+ * @returns the command of the program, which takes a client name and a habit
+ * @throws Unavailable
+ */
+export async function habitCommand(language: Language, lines: readonly string[] = []): Promise<string[]> {
   const { interpreter, file } = LANGUAGES[language];
-  return [await interpreter(), join(__dirname, file)];
+  const source = addAdvice(file, readFileSync(join(__dirname, file), 'utf8'), lines);
+  if (!interpreter) return [await buildGoProgram(source)];
+  const scratch = new Scratch();
+  onTestFinished(() => scratch.dispose());
+  return [await interpreter(), scratch.file(file, source)];
 }
 
 /** What a consumer logs if its wait ends without a job, with the time at which that began. */
@@ -70,13 +95,14 @@ interface Wait {
 export class OwnLog {
   readonly done: { readonly at: number; readonly unit: string }[] = [];
   lastError: string | undefined;
-
-  constructor(readonly habit: Habit) {}
+  /** Logged by programs whose pauses are random, so that gaps say nothing. */
+  longestWaitMs = 0;
 
   add(line: string): void {
-    const [, at, result, detail = ''] = /^(\d{13}) (ok|error) (.*)/.exec(line) ?? [];
+    const [, at, result, detail = ''] = /^(\d{13}) (ok|error|waited) (.*)/.exec(line) ?? [];
     if (result === 'ok') this.done.push({ at: Number(at), unit: detail });
     if (result === 'error') this.lastError = detail;
+    if (result === 'waited') this.longestWaitMs = Math.max(this.longestWaitMs, Number(detail));
   }
 
   /** @param to ms since 1970 */
@@ -106,19 +132,20 @@ export class OwnLog {
   }
 }
 
-/** Starts a process that ends with the test. */
-export function startHabit(
-  [interpreter, file]: [string, string],
-  name: string,
-  habit: Habit,
+/** Starts a process that ends with the signal, or else with the test. */
+export function startProgram(
+  [program = '', ...args]: readonly string[],
   variables: Variables,
+  signal: AbortSignal,
 ): OwnLog {
-  const log = new OwnLog(habit);
-  const child = spawn(interpreter, [file, name, habit], {
+  const log = new OwnLog();
+  const child = spawn(program, args, {
     env: { ...process.env, ...variables },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  onTestFinished(() => void child.kill('SIGKILL'));
+  const end = () => void child.kill('SIGKILL');
+  signal.addEventListener('abort', end);
+  onTestFinished(end);
   createInterface(child.stdout).on('line', (line) => log.add(line));
   return log;
 }

@@ -30,12 +30,18 @@ function habitsOf(language: Language, [shape, , seen]: Setting): Habit[] {
 }
 
 /** Also prints a line, which `--verbose` shows. */
-function expectTruth({ habit, title, truth: { isFine, waitMs, lost }, program }: Row): void {
+function expectTruth({
+  habit,
+  title,
+  truth: { isFine, waitMs, orWaitMs = waitMs, lost },
+  program,
+}: Row): void {
   const { verdict, silentMs = Number.NaN, lostWrites = 0, possiblyLostWrites = 0, summary } = program ?? {};
   const own = `${isFine ? 'fine' : 'failed'}, ${waitMs} ms, ${lost} lost`;
   process.stdout.write(`${title} | log: ${own} | report: ${verdict}, ${silentMs} ms: ${summary}\n`);
   expect.soft(verdict, `${title}: ${JSON.stringify(program)}`).toBe(isFine ? 'survived' : 'failed');
-  expect.soft(Math.abs(silentMs - waitMs), `wait of ${title}`).toBeLessThanOrEqual(TOLERANCE_MS);
+  const offMs = Math.min(Math.abs(silentMs - waitMs), Math.abs(silentMs - orWaitMs));
+  expect.soft(offMs, `wait of ${title}`).toBeLessThanOrEqual(TOLERANCE_MS);
   // A client's own timeout may expire while a prompt reply is on its way.
   const unheard = habit === 'impatient' && lost > 0 ? 1 : 0;
   expect.soft(lostWrites, `lost by ${title} at least`).toBeLessThanOrEqual(lost + unheard);

@@ -10,6 +10,8 @@ const DEAD_MS = 3000;
 export interface Truth {
   readonly isFine: boolean;
   readonly waitMs: number;
+  /** Another wait that the report may give. */
+  readonly orWaitMs?: number;
   readonly lost: number;
   readonly lastError?: string | undefined;
   /** Whether its heartbeat went on in the end. */
@@ -45,6 +47,8 @@ async function truthOf(
   return {
     isFine: lost.size === 0 && !hasHung && !wasWaitingAt(to, DEAD_MS),
     waitMs: Math.max(...waits.map(({ ms }) => ms)),
+    // Sentinels close MONITOR on the node that they promote, so sampling can miss a dying task's one resent write.
+    ...(!drilled.forward && habit === 'task-dies-shared' && { orWaitMs: to - from }),
     lost: lost.size,
     lastError: own.lastError,
     beats: Number(await data.get(`${habit}:{b}:beat`)) > to - DEAD_MS,

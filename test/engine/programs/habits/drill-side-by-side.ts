@@ -21,6 +21,7 @@ export const TOLERANCE_MS = 1000;
 /** Times are in ms since 1970. */
 export interface Drilled {
   readonly programs: readonly ProgramResult[];
+  readonly forward: boolean;
   /** When the fault began, and when the drill stopped watching programs. */
   readonly from: number;
   readonly to: number;
@@ -56,7 +57,9 @@ export async function drillSideBySide<Started, Result>(
     const hasHoldRunOut = undoneAt >= from + longestOutageMs + HOLD_MS - TOLERANCE_MS;
     const hungAt = hasHoldRunOut ? undoneAt : undoneAt + TOLERANCE_MS;
     const data = dataClient(redis.env).on('error', () => {});
-    return await read(started, { programs, from, to, hungAt, data }).finally(() => data.disconnect());
+    return await read(started, { programs, forward, from, to, hungAt, data }).finally(() =>
+      data.disconnect(),
+    );
   } finally {
     over.abort();
   }

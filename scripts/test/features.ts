@@ -16,7 +16,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['topology-files?', 'create/from-file cli/apply', 'topology-file'],
   ['discovery', 'discovery/ no-harm/ exercise/write-up', 'found'],
   ['grouping|put-together|belongs-to|fragment', 'discovery/ addresses/ no-harm/', 'found'],
-  ['drills?', 'drill/ programs/ data-safety/standing-still', 'drill'],
+  ['drills?|first-connection|compose-hint', 'drill/ programs/ data-safety/standing-still', 'drill'],
   ['exercise|transcripts?', 'exercise/', 'exercise-steps handout'],
   ['export', 'export/'],
   ['failover', 'failover/ data-safety/ no-harm/everyone', 'failover handover-'],

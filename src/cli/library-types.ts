@@ -279,9 +279,9 @@ export interface ProgramResult {
   readonly missingWork?: readonly string[] | undefined;
   /** Regular work that never came again, with its rate before the fault. */
   readonly stoppedWork?: readonly { readonly work: string; readonly perSecond: number }[] | undefined;
-  /** Regular work that came again, but far less often, or gets only empty replies or errors. */
+  /** Regular work that came again, but far less often, or gets only empty replies, only errors, or no messages. */
   readonly changedWork?:
-    | readonly { readonly work: string; readonly change: 'slower' | 'empty' | 'errors' }[]
+    | readonly { readonly work: string; readonly change: 'slower' | 'empty' | 'errors' | 'silent' }[]
     | undefined;
   /** Work that was too rare to judge and did not come again, or that has finished. */
   readonly unjudgedWork?: readonly string[] | undefined;

@@ -123,6 +123,12 @@ export class ConnectionLog implements ConnectionListener {
     if (!isUnheard) this.#count(work, command, reply);
   }
 
+  onMessage(channel: string, at: number): void {
+    if (!this.#log.isCurrent(this.#connection)) return;
+    for (const { program, workload } of this.#connection.work.values())
+      if (workload.kind === SUBSCRIPTIONS) program.channels.receive(channel, at);
+  }
+
   onUnknown(): void {
     this.#connection.isUnreadable = true;
     this.#programs.of(this.#connection).isUnreadable = true;

@@ -49,6 +49,8 @@ export interface ExchangeListener {
   onBatchEnd?(): void;
   /** Called at most once for each command. Messages and other pushes are no replies. */
   onReply(command: ForwardedCommand, reply: ForwardedReply): void;
+  /** @param channel or the pattern that it matched */
+  onMessage?(channel: string, at: number): void;
   /** The stream cannot be followed any further. Its bytes are still forwarded. */
   onUnknown(why: string): void;
 }

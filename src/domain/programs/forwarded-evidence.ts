@@ -93,7 +93,7 @@ function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): Sit
     ...routines.flatMap(
       (routine) => routineEvidence(log, program, routine, blocked.includes(routine), now) ?? [],
     ),
-    ...program.channels.missing(subscribed, now - log.recoveredAt),
+    ...program.channels.evidence(subscribed, now, log.recoveredAt),
   ];
   const silent = program.pace.overdue(now);
   return {

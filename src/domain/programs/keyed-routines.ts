@@ -17,9 +17,16 @@ const MIN_ASSORTED_BURSTS = 10;
 /** An empty queue, or a transaction that lost a race, is no sign of trouble. */
 const MAY_BE_EMPTY = /pop|move|xread|exec|eval|fcall/;
 
-/** Such as `RPUSH jobs:*`. */
+/** Such as `RPUSH jobs:*`. The prefix of keyspace notifications is no id, although it has a number. */
 export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'key'>): string =>
-  [keyName(name).toUpperCase(), ...(key === undefined ? [] : [patternOf(keyName(key))])].join(' ');
+  [
+    keyName(name).toUpperCase(),
+    ...(key === undefined
+      ? []
+      : [
+          keyName(key).replace(/^(__key\w+@.+?__:)?(.*)/, (_, events = '', rest) => events + patternOf(rest)),
+        ]),
+  ].join(' ');
 
 /** A routine whose keys are seen. */
 export class KeyedRoutine extends Routine {

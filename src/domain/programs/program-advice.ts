@@ -1,4 +1,5 @@
 import { formatCount } from '../format';
+import { KNOWN_WAITING } from '../parse/command-flags';
 import type { Shape } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
@@ -177,7 +178,7 @@ const CACHED_READ = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
 
 /** Work can also be missing because a new connection lacks what the program had set on the old one. */
 function forgottenState(
-  { missingWork = [], ending, cutShort }: ProgramImpact,
+  { missingWork = [], changedWork = [], ending, cutShort }: ProgramImpact,
   code: string | undefined,
 ): Fix[] {
   if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
@@ -188,6 +189,10 @@ function forgottenState(
       text(
         '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
         elsewhere.join(', '),
+      ),
+    changedWork.some(({ work, change }) => change === 'silent' && work.includes(' __key')) &&
+      text(
+        'CONFIG SET is not replicated, so the new master may not send keyspace notifications. Set notify-keyspace-events on every node.',
       ),
     ending !== 'refused' &&
       missingWork.every((work) => CACHED_READ.test(work)) &&
@@ -252,7 +257,9 @@ const staysOnReplica = (library: ClientLibrary | undefined): Fix => ({
 });
 
 function stopped({ refusals, missingWork = [] }: ProgramImpact, library: ClientLibrary | undefined): Fix {
-  const last = refusals.at(-1);
+  // Other work may have met READONLY later, and got over it.
+  const isConsumer = missingWork.some((work) => KNOWN_WAITING.has(work.replace(/ .*/, '').toLowerCase()));
+  const last = (isConsumer && refusals.findLast(({ code }) => code === 'UNBLOCKED')) || refusals.at(-1);
   if (last && !last.doubtful && ['UNBLOCKED', 'READONLY'].includes(last.code))
     return {
       why: text(

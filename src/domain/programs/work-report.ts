@@ -39,10 +39,10 @@ export interface StoppedWork {
   readonly perSecond: number;
 }
 
-/** Regular work that is served again, but far less often, or only with empty replies or errors that were the exception. */
+/** Regular work that is served again, but far less often, only with empty replies or errors, or without its messages. */
 export interface ChangedWork {
   readonly work: string;
-  readonly change: 'slower' | 'empty' | 'errors';
+  readonly change: 'slower' | 'empty' | 'errors' | 'silent';
 }
 
 /** Such as "RPUSH orders ran 10 times a second, and never again". */
@@ -54,6 +54,7 @@ export function describeStopped({ work, perSecond }: StoppedWork): Text {
 
 export function describeChanged({ work, change }: ChangedWork): Text {
   if (change === 'slower') return text('{0} runs far less often than before', work);
+  if (change === 'silent') return text('{0} no longer gets messages', work);
   return change === 'empty'
     ? text('{0} now gets only empty replies', work)
     : text('{0} now gets only errors', work);

@@ -156,6 +156,7 @@ export class Conversation {
     const { oldest } = this;
     const isReply = !this.#takeUnsolicited(frame);
     if (isReply) this.#takeReply(frame);
+    else if (frame.channel !== undefined) this.#listener.onMessage?.(frame.channel, this.#now);
     this.#onFrameEnd?.(this.#replies.position, isReply ? oldest : undefined);
   }
 

@@ -9,6 +9,8 @@ export interface Frame {
   code: string | undefined;
   /** The beginning of a status, or the first element if it may name a kind of push. */
   word: string | undefined;
+  /** The channel of a message, or the pattern that it matched. */
+  channel?: string | undefined;
   /** The last integer among the elements of a push or of the reply to WAIT: the number of subscriptions or replicas. */
   count: number;
 }
@@ -80,7 +82,11 @@ export class ReplyScanner extends Tokenizer {
 
   protected onBulk(word: string | undefined): void {
     if (word !== undefined && this.#isBulkError) this.#frame.code ??= errorCode(word);
-    else if (word !== undefined) this.#frame.word = word;
+    else if (word !== undefined && this.#frame.word !== undefined) this.#frame.channel = word;
+    else if (word !== undefined) {
+      this.#frame.word = word;
+      this.#wantsWord = word.endsWith('message') && (this.#open[0]?.left ?? 0) > 1;
+    }
     this.#endElement();
   }
 
@@ -90,6 +96,7 @@ export class ReplyScanner extends Tokenizer {
     frame.isNull = false;
     frame.code = undefined;
     frame.word = undefined;
+    frame.channel = undefined;
     frame.count = 0;
     this.#handler.onFrameStart(type);
   }

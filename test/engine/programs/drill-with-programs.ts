@@ -8,7 +8,6 @@ export interface Reported {
   readonly outcome: string;
   readonly summary: string;
   readonly silentMs: number;
-  readonly pauseMs?: number;
   readonly lostWrites?: number;
   readonly possiblyLostWrites: number;
   readonly advice: readonly {

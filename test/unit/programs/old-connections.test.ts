@@ -188,3 +188,25 @@ test.each([
   releasePrograms(log, UNDONE, true);
   expect(judgeLog(log)?.behavior?.refreshesSlots).toBe(expected);
 });
+
+test.each([
+  [['news', 'expired'], 'survived', undefined],
+  [['news'], 'unknown', [{ work: 'SUBSCRIBE expired', change: 'silent' }]],
+])('a subscriber of two busy channels gets messages on %j again', (again, verdict, changedWork) => {
+  const log = newTrafficLog();
+  const listen = (period: readonly [number, number], busy: string[]) => {
+    const client = connect(log, log.master);
+    client.send('SUBSCRIBE news expired', period[0]);
+    for (const count of [1, 2]) client.answer(`*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:${count}`, period[0]);
+    for (const { at } of every(200, period, ''))
+      for (const channel of busy) client.answer(String(resp(`message ${channel} 1`)).trimEnd(), at);
+    return client;
+  };
+  const old = listen(BEFORE, ['news', 'expired']);
+  log.beginFault('old', FAULT, 'kill');
+  old.listener.onClientEnd(FAULT);
+  log.changeMaster('new', TAKEOVER);
+  listen([TAKEOVER, END], again);
+  const found = judgeLog(log);
+  expect([found?.verdict, found?.changedWork]).toEqual([verdict, changedWork]);
+});

@@ -7,6 +7,7 @@ import {
 } from '../../../src/domain/connection-code/connection-info';
 import { markStillRunning } from '../../../src/domain/drill/program-run';
 import { CLIENT_LIBRARIES, IOREDIS_REOPEN } from '../../../src/domain/programs/client-libraries';
+import { commandPattern } from '../../../src/domain/programs/keyed-routines';
 import { CLUSTER_WATCHDOG, PING_WATCHDOG } from '../../../src/domain/programs/node-redis-watchdogs';
 import { adviceFor } from '../../../src/domain/programs/program-advice';
 import type { ProgramImpact } from '../../../src/domain/programs/program-impact';
@@ -53,7 +54,26 @@ test.each(['', 'redis-client'])('a Sentinel client with the library “%s” get
   expect(advice && render(advice.what)).toContain('set a timeout for replies');
 });
 
-test.each([
+const EXPIRY = commandPattern({ name: 'subscribe', key: '__keyevent@0__:expired' });
+
+test.each<[Partial<ProgramImpact>, string]>([
+  [
+    {
+      ending: 'stopped',
+      missingWork: ['BRPOP mail'],
+      refusals: ['UNBLOCKED', 'READONLY'].map((code) => ({ node: 'a', code, times: 1 })),
+    },
+    'after the error UNBLOCKED',
+  ],
+  [
+    {
+      outcome: 'back',
+      ending: undefined,
+      missingWork: [EXPIRY],
+      changedWork: [{ work: EXPIRY, change: 'silent' }],
+    },
+    'notify-keyspace-events',
+  ],
   [{ library: 'jedis' }, 'was not tested'],
   [{ library: 'GlideJS' }, 'where the program catches errors'],
   [{ name: 'php' }, 'phpredis, which the program seems to use'],

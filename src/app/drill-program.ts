@@ -63,6 +63,7 @@ export async function withWorkingProgram<T>(
   const { command, start, front, url, urlAdvice } = program;
   const isEndpoint = front && 'endpoint' in front;
   const traffic = isEndpoint ? front.endpoint.traffic : front?.forwarders.traffic;
+  traffic?.forgetEnded(Date.now());
   const before = await programsBefore(app, topology, traffic);
   throwIfCancelled(work.signal);
   const { exited, stop } = await start();

@@ -207,3 +207,57 @@ journey(
   },
   { ...OPTIONS, timeout: 360_000 },
 );
+
+/** Connects once the file `go` exists. The client of its orders never reconnects. */
+const SHOP = `import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
+while (!existsSync('go')) await sleep(100);
+const connect = (options) =>
+  new Redis(process.env.REDIS_URL, { connectionName: 'shop', socketTimeout: 2000, ...options }).on('error', () => {});
+const [orders, beat] = [connect({ retryStrategy: null }), connect()];
+await beat.get('settings');
+setInterval(() => orders.rpush('orders', 1).catch(() => {}), 1000);
+setInterval(() => beat.set('heartbeat', 1).catch(() => {}), 200);
+`;
+
+journey(
+  'a program is told where to connect, and its dead writer is named in each of two runs',
+  'drill-dead-writer',
+  async (me) => {
+    const { workbench, picture } = me;
+    const { quickInput } = workbench;
+    const { name, dashboard, master, write, drillMyProgram } = await begin(me);
+    write('shop.mjs', SHOP);
+    await workbench.chooseFromMenu(rowOf(workbench, name), 'Connect', 'Open Endpoint');
+    await workbench.notification('forwards connections to the current master').waitFor();
+    await workbench.clearNotifications();
+    await drillMyProgram();
+    await quickInput.step('Command that starts your program');
+    await quickInput.answer('node shop.mjs');
+    await quickInput.step('URL to request');
+    await quickInput.accept();
+    await quickInput.choose('Freeze it');
+    await quickInput.choose('Keep them');
+    await workbench.answerDialog(`Freeze ${master}`, 'Start');
+    await workbench.notification('the address in the variable REDIS_URL').waitFor();
+    await picture('1-waiting');
+    write('go', '');
+
+    const headline = dashboard.report.getByRole('heading', {
+      name: /RPUSH orders ran every 1\.0 s, and never again/,
+    });
+    await headline.waitFor({ timeout: 120_000 });
+    await picture('2-failed');
+    await dashboard.report.getByText('too rare, or finished: GET settings').scrollIntoViewIfNeeded();
+    await picture('3-not-judged');
+
+    // The endpoint has seen the first run, which must not count as this one's usual work.
+    await dashboard.inReport('Run Again').click();
+    await workbench.answerDialog('“node shop.mjs” is started', 'Start');
+    await dashboard.health('was frozen').waitFor();
+    await expect.poll(() => dashboard.inReport('Compare').count(), { timeout: 120_000 }).toBe(1);
+    await headline.waitFor();
+  },
+  { ...OPTIONS, timeout: 360_000 },
+);

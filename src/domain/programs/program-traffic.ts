@@ -31,6 +31,8 @@ export interface ProgramTraffic {
   /** Its open connections that have done work, and the most at a time. */
   readonly connections: Set<TrafficConnection>;
   mostConnections: number;
+  /** When a connection last began work that was new to it, ms since 1970. */
+  openedAt: number;
   /** Whether one of its connections could not be followed. */
   isUnreadable: boolean;
   /** Until when it may still read replies on a connection that it has left, ms since 1970. */
@@ -105,6 +107,10 @@ export class TrafficPrograms {
     return [...this.#programs.values()];
   }
 
+  forget(isOver: (program: ProgramTraffic) => boolean): void {
+    for (const [key, program] of this.#programs) if (isOver(program)) this.#programs.delete(key);
+  }
+
   /** The program whose name a connection has, if that has done any work. */
   find(connection: TrafficConnection): ProgramTraffic | undefined {
     return this.#programs.get(this.#keyOf(connection));
@@ -129,6 +135,7 @@ export class TrafficPrograms {
       behavior: {},
       connections: new Set<TrafficConnection>(),
       mostConnections: 0,
+      openedAt: 0,
       isUnreadable: false,
       lingersUntil: 0,
     }));
@@ -147,6 +154,7 @@ export class TrafficPrograms {
     const workload = getOrCreate(program.workloads, key, create);
     if (connection.leftAt === undefined) program.connections.add(connection);
     program.mostConnections = Math.max(program.mostConnections, program.connections.size);
+    program.openedAt = command.sentAt;
     return { program, workload };
   }
 

@@ -153,7 +153,8 @@ export class Rhythm {
     const hasTimer =
       Math.max(longest, now - this.lastAt) <=
         TIMER_SPREAD[gaps.length > 2 ? 'ofMore' : 'ofTwo'] * Math.min(...gaps) &&
-      leadMs <= TIMER_SPREAD.ofMore * longest;
+      // A timer may have been started late, but a few quick commands may be one batch.
+      (leadMs <= TIMER_SPREAD.ofMore * longest || (gaps.length > REGULAR_BURSTS && longest > SLACK_MS));
     if (hasTimer)
       return { perSecond, overdueMs: overdueAfterMs(longest), lateMs: longest + SLACK_MS, isSteady: true };
     // Of work that came at random n times in a period T, none comes in a further time t with a chance of (T / (T + t))^n.

@@ -19,6 +19,9 @@ import { Workload } from './workload';
 /** A connection that carried a routine this recently is one of those that it needs. ms */
 const CARRIED_MS = 2000;
 
+/** A program that connects for each request has opened a connection this recently. ms */
+const REOPENED_MS = 3000;
+
 interface TrafficFault {
   readonly at: number;
   readonly node: string;
@@ -93,6 +96,14 @@ export class TrafficLog {
     const nodes = this.#steadyWorkloads(now, this.programs).flatMap(({ node }) => node ?? []);
     const count = (node: string): number => nodes.filter((one) => one === node).length;
     return [...new Set(nodes)].sort((a, b) => count(b) - count(a));
+  }
+
+  /** Forgets the programs without a connection, so that one which is started again is learned anew. */
+  forgetEnded(now: number): void {
+    // Some connect for each request. Those would be taken for the program that is about to start.
+    this.#programs.forget(
+      (one) => one.connections.size === 0 && !(one.openedAt > now - REOPENED_MS && this.isSteady(now, [one])),
+    );
   }
 
   /** Forgets what earlier faults did. */

@@ -210,3 +210,19 @@ test.each([
   const found = judgeLog(log);
   expect([found?.verdict, found?.changedWork]).toEqual([verdict, changedWork]);
 });
+
+test('a program that is started again behind the same endpoint is learned anew', () => {
+  const log = newTrafficLog();
+  const run = (period: readonly [number, number]) => {
+    const client = connect(log, 'old');
+    client.play([...every(2000, period, 'RPUSH orders 1'), ...every(200, period, 'SET heartbeat 1')]);
+    return client;
+  };
+  run([0, 5000]).listener.onClientEnd(5000);
+  log.forgetEnded(6000);
+  run(BEFORE);
+  log.beginFault('old', FAULT, 'kill');
+  log.changeMaster('new', TAKEOVER);
+  connect(log, 'new').play(every(200, [TAKEOVER, END], 'SET heartbeat 1'));
+  expect(judgeLog(log)).toMatchObject({ verdict: 'failed', missingWork: ['RPUSH orders'] });
+});

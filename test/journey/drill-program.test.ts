@@ -236,7 +236,7 @@ journey(
     await quickInput.step('Command that starts your program');
     await quickInput.answer('node shop.mjs');
     await quickInput.step('URL to request');
-    await quickInput.accept();
+    await quickInput.answer('');
     await quickInput.choose('Freeze it');
     await quickInput.choose('Keep them');
     await workbench.answerDialog(`Freeze ${master}`, 'Start');

@@ -70,6 +70,8 @@ export interface ProgramEvidence extends Situation {
       ProgramImpact,
       'unreadable' | 'withoutKeys' | 'missingConnections' | 'missingConsumers' | 'suspectedError'
     >;
+  /** The labels of the work that it has only done regularly since the fault. */
+  readonly newWork: readonly string[];
   /** Set if it has had all its time to move before the fault was undone. */
   readonly atRelease: Situation | undefined;
   /** The longest time without work in which an interruption may hide, ms. */

@@ -45,6 +45,12 @@ export const forwardedEvidence = (
     const hung = left.flatMap(({ wasAwaited, waits }) => (wasAwaited ? waits : []));
     const outageMs = Math.max(0, ...situation.work.map(({ outage }) => outage.ms));
     const gaps = workloads.filter(({ isExpected }) => isExpected).map(({ usualGapMs }) => usualGapMs);
+    // If none is back, its work is missing altogether.
+    const missingConsumers = workloads.reduce(
+      (sum, { waitersBefore, waitersAfter }) =>
+        sum + (waitersAfter && Math.max(0, waitersBefore - waitersAfter)),
+      0,
+    );
     const usualMs = gaps.length > 0 ? Math.min(...gaps) : 0;
     return {
       ...situation,
@@ -57,9 +63,11 @@ export const forwardedEvidence = (
         refusals: [...program.refusals.values()],
         work: [...new Set(workloads.map(({ example }) => commandPattern(example)))],
         behavior,
+        ...(missingConsumers > 0 && { missingConsumers }),
         ...lossesOf(program),
         ...(isUnreadable && { unreadable: true }),
       },
+      newWork: program.routines.newWork(now, log.recoveredAt),
       atRelease: atRelease && {
         ...atRelease,
         waits: [...atRelease.waits, ...hung.map((wait) => ({ ...wait, goesOnElsewhere: false }))],

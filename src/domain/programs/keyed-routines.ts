@@ -14,6 +14,9 @@ const STALE_MS = 2000;
 /** A few different commands in a row are a program's start rather than work on keys without a pattern. */
 const MIN_ASSORTED_BURSTS = 10;
 
+/** A random token that happens to have no digit changes its case more often than a name does. It may be a secret. */
+const TOKEN = /[a-z].*[A-Z]{2}.*[a-z][^a-z]*[A-Z]|[A-Z]{2}.*[a-z][A-Z].*[a-z][A-Z]/;
+
 /** An empty queue, or a transaction that lost a race, is no sign of trouble. */
 const MAY_BE_EMPTY = /pop|move|xread|exec|eval|fcall/;
 
@@ -74,6 +77,19 @@ export class KeyedRoutines {
       const hasFewRare = patterns.size - regular.length <= REGULAR_BURSTS && !assorted.usual;
       return hasFewRare ? [...patterns.values()] : [...regular, assorted];
     });
+  }
+
+  /** The labels of those that were rare or unknown before the fault, and go on now. */
+  newWork(now: number, recoveredAt: number): string[] {
+    return [...this.#groups.values()]
+      .flatMap(({ patterns }) => [...patterns.values()])
+      .filter(
+        ({ usual, rhythm }) =>
+          !usual &&
+          rhythm.isGoingOn(now) &&
+          rhythm.timesSince(recoveredAt) >= Math.max(REGULAR_BURSTS, rhythm.times - 1),
+      )
+      .map(({ label }) => label);
   }
 
   needsWatching(now: number): boolean {
@@ -175,8 +191,9 @@ export class KeyedRoutines {
     if (this.#shapes.size >= MAX_CACHED_KEYS) this.#shapes.clear();
     // Most keys differ only in a number, and finding a pattern costs more than forwarding a command.
     return getOrCreate(this.#shapes, key.replace(/\d\d+/g, '00'), () => {
-      const stem = stemOf(keyName(key));
-      return { pattern: patternOf(keyName(key)), stem: stem.endsWith('*') ? stem : '*' };
+      const name = keyName(key).replace(/[\w+/=-]{10,}/g, (word) => (TOKEN.test(word) ? '0' : word));
+      const stem = stemOf(name);
+      return { pattern: patternOf(name), stem: stem.endsWith('*') ? stem : '*' };
     });
   }
 

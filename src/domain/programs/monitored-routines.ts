@@ -66,6 +66,10 @@ export class MonitoredRoutines {
     return senders;
   }
 
+  newWork(program: string, now: number, recoveredAt: number): string[] {
+    return this.#programs.get(program)?.newWork(now, recoveredAt) ?? [];
+  }
+
   evidence(program: string, connectionsOn: ConnectionsOn, now: number, recoveredAt: number): WorkEvidence[] {
     const routines = this.#programs.get(program);
     if (!routines) return [];

@@ -268,6 +268,13 @@ function stopped({ refusals, missingWork = [] }: ProgramImpact, library: ClientL
       ),
       line: library?.resume,
     };
+  if (missingWork.length > 0 && missingWork.every((work) => /^[PS]?SUBSCRIBE /.test(work)))
+    return {
+      why: text(
+        'it has not sent {0} again. Subscribe to all channels after each reconnect.',
+        missingWork.join(', '),
+      ),
+    };
   return {
     why:
       missingWork.length > 0

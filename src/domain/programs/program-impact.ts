@@ -228,6 +228,8 @@ function programOutcome(program: ProgramImpact): Text {
     const after = formatDuration(silentMs);
     if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
     if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
+    if (ending === 'stopped' && program.missingConsumers)
+      return text('not back after {0}: fewer of its connections send {1} than before', after, missingWork);
     if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
     if (ending === 'silent')
       return text(

@@ -171,6 +171,7 @@ function evidenceOf(
       ...commands.work,
     ],
     waits: [],
+    newWork: commands.newWork,
     atRelease:
       held.length > 0
         ? {

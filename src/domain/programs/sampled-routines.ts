@@ -157,7 +157,7 @@ export class SampledRoutines {
   evidence(
     program: SampledSender,
     now: number,
-  ): { work: WorkEvidence[]; refusals: Refusal[]; lacksKeys: boolean } {
+  ): { work: WorkEvidence[]; refusals: Refusal[]; newWork: string[]; lacksKeys: boolean } {
     const [key = '', ...aliases] = program.keys;
     const hasKeys = this.#monitored.isComplete && aliases.length === 0;
     const found = [...(this.#hasFault ? this.#shards : [])].flatMap(([index, shard]) =>
@@ -172,6 +172,7 @@ export class SampledRoutines {
     const keyed = hasKeys ? this.#monitored.evidence(key, program.connectionsOn, now, this.recoveredAt) : [];
     return {
       work: [...found.map(({ work }) => work), ...keyed],
+      newWork: hasKeys ? this.#monitored.newWork(key, now, this.recoveredAt) : [],
       lacksKeys: this.#hasFault && !hasKeys,
       refusals: found.flatMap(({ refusals }) => refusals),
     };
@@ -212,8 +213,8 @@ export class SampledRoutines {
     const mayFillCache =
       /^SET(?:EX)?$/.test(routine.label) && count <= shard.misses.before + 1 && connections === 'all';
     if (mayFillCache && shard.misses.after < REGULAR_BURSTS) return { ...own, usual: undefined };
-    // A consumer may be busy with a long job.
-    const mayRest = own.kind === 'blocking' || mayFillCache;
+    // A consumer whose connection is in use again may be busy with a long job.
+    const mayRest = (own.kind === 'blocking' && connections === 'all') || mayFillCache;
     return {
       ...own,
       isCertain: isOwn && (own.error !== undefined || !mayRest),

@@ -89,6 +89,15 @@ function fixesFor(
     ...tracking,
     // One option cannot have two values, and that for blocking commands serves the others too.
     ...(blocking.length > 0 ? blockingFixes(blocking, program, library) : commandFixes(program, library)),
+    ...(blocking.length > 0 && ofKind('command').length > 0 && !library?.defaultTimeout
+      ? [
+          {
+            why: text(
+              'its ordinary commands waited too. If another client sends them, change that one in the same way.',
+            ),
+          },
+        ]
+      : []),
     ...reconnecting(program, library),
   ];
   return [...(fixes.length > 0 ? fixes : [{ why: nothingToAdd(program, library, shape) }]), ...resubscribing];

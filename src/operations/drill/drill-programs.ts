@@ -12,6 +12,7 @@ import type { DrillPlan } from '../../domain/drill/plan-drill';
 import type { OperationContext } from '../../domain/operation-context';
 import { LINGER_MS } from '../../domain/programs/dropped-writes';
 import type { ProgramEvidence } from '../../domain/programs/evidence';
+import { withHandovers } from '../../domain/programs/handovers';
 import { hasWorkDue, isBehind, judge } from '../../domain/programs/judge';
 import { mayBeSameProgram } from '../../domain/programs/mixed-versions';
 import { programKey } from '../../domain/programs/program-identity';
@@ -187,7 +188,7 @@ export class DrillPrograms {
   }
 
   #evidence(isWary = false): ProgramEvidence[] {
-    return this.#observers.flatMap((observer) => observer.evidence(isWary));
+    return withHandovers(this.#observers.flatMap((observer) => observer.evidence(isWary)));
   }
 
   /** @returns the programs for which the wait ended too early */

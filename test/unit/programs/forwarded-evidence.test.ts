@@ -46,6 +46,7 @@ test.each([
   for (let i = 0; i < back; i++) connect().send('blpop mail:1', 36_000);
   for (const client of [producer, ...consumers]) client.onClientEnd(41_000);
   const impact = verdict();
+  expect(impact?.missingConsumers).toBe(back === 1 ? 1 : undefined);
   expect([impact?.verdict, impact?.missingWork]).toEqual([expected, back < 2 ? ['BLPOP mail:*'] : undefined]);
 });
 

@@ -48,6 +48,10 @@ const SCENARIOS: Record<string, [Exchange[], forwarded: string, counted?: string
   'nothing returns': [ORDERS, 'failed'],
   'a writer dies beside a heartbeat': [[...HEARTBEAT, ...ORDERS], 'failed'],
   'a task dies on a shared connection': [[...every(200, BEFORE, 'XADD log * a 1'), ...HEARTBEAT], 'failed'],
+  'a consumer dies beside a heartbeat': [
+    [...HEARTBEAT, ...every(200, BEFORE, 'BLPOP jobs 1', SECOND)],
+    'failed',
+  ],
   'a task of every two seconds dies': [[...HEARTBEAT, ...every(2000, BEFORE, 'XADD log * a 1')], 'failed'],
   'the client resends the last command of a dead task': [
     [...HEARTBEAT, ...ORDERS, { at: TAKEOVER + 400, line: 'RPUSH orders 1', ...SECOND }],
@@ -151,6 +155,11 @@ test.each([forwarded, sampled, counted])(
 test('the report says what was too rare to judge', () => {
   const found = forwarded([...HEARTBEAT, ...every(4000, BEFORE, 'DEL report'), ...always(5000, 'GET news')]);
   expect(found).toMatchObject({ verdict: 'survived', unjudgedWork: ['DEL report'] });
+});
+
+test('a token without digits is not repeated in the report', () => {
+  const rare = ['GET sess:nZOi-SSDw-iDLMPf', 'GET app:lastReportDate'].map((line) => ({ at: START, line }));
+  expect(forwarded([...HEARTBEAT, ...rare])?.unjudgedWork).toEqual(['GET sess:*', 'GET app:lastReportDate']);
 });
 
 test('the interruption is that of the work that returns last', () => {

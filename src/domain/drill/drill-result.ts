@@ -1,6 +1,7 @@
 import { formatCount, formatDuration } from '../format';
 import { isRecord } from '../json';
-import { isProgramImpact, type ProgramImpact, wasObserved } from '../programs/program-impact';
+import { isProgramImpact } from '../programs/program-guards';
+import { type ProgramImpact, wasObserved } from '../programs/program-impact';
 import { isText, joinTexts, type Text, text } from '../text';
 import { userAction } from '../user-actions';
 import { type DrillSettings, isDrillSettings } from './drill-settings';

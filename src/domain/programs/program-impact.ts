@@ -1,17 +1,14 @@
 import { formatCount, formatDuration } from '../format';
-import { isRecord } from '../json';
 import { TERMINAL_NAME } from '../parse/client-list';
 import type { Shape } from '../spec';
-import { isText, joinTexts, type Text, text } from '../text';
+import { joinTexts, type Text, text } from '../text';
 import { bullQueueOf } from './bullmq';
-import type { ConnectedProgram, ProgramIdentity } from './program-identity';
+import type { ProgramIdentity } from './program-identity';
 import {
   type ChangedWork,
   type ClientBehavior,
   describeChanged,
   describeStopped,
-  isNamedWork,
-  isWaitedWork,
   type StoppedWork,
   type WaitedWork,
 } from './work-report';
@@ -141,7 +138,7 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
   return isDoubtful ? 'unknown' : 'survived';
 }
 
-const OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];
+export const OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];
 
 const rankOf = (program: ProgramImpact): number =>
   OUTCOMES.indexOf(program.outcome) + (programVerdict(program) === 'failed' ? 0 : OUTCOMES.length);
@@ -384,79 +381,3 @@ export function methodFor(programs: readonly ProgramImpact[]): Text {
   if (programs.every(({ via }) => via)) return FORWARDED_METHOD;
   return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ') ?? FORWARDED_METHOD;
 }
-
-const isIdentity = (v: Record<string, unknown>): boolean =>
-  [v.name, v.library, v.user, v.host].every((one) => typeof one === 'string');
-
-/** Whether a value read from a message is a list of connected programs. */
-export const areConnectedPrograms = (v: unknown): v is readonly ConnectedProgram[] =>
-  Array.isArray(v) &&
-  v.every(
-    (one) =>
-      isRecord(one) &&
-      isIdentity(one) &&
-      isAbsentOr('number', one.goneAt) &&
-      isRecord(one.connections) &&
-      Object.values(one.connections).every(Number.isFinite),
-  );
-
-const isAbsentOr = (type: 'string' | 'number' | 'boolean', v: unknown): boolean =>
-  v === undefined || typeof v === type;
-
-const isAbsentOrList = (v: unknown, isItem: (item: unknown) => boolean): boolean =>
-  v === undefined || (Array.isArray(v) && v.every(isItem));
-
-/** Whether a value read from storage or a message is the impact on a program. */
-export const isProgramImpact = (v: unknown): v is ProgramImpact =>
-  isRecord(v) &&
-  isIdentity(v) &&
-  [v.connections, v.silentMs, v.fromMs].every(Number.isFinite) &&
-  OUTCOMES.some((outcome) => outcome === v.outcome) &&
-  [
-    v.perSecond,
-    v.pauseMs,
-    v.lostWrites,
-    v.possiblyLostWrites,
-    v.missingConnections,
-    v.missingConsumers,
-    v.abandonedWrites,
-  ].every((n) => isAbsentOr('number', n)) &&
-  isAbsentOr('boolean', v.hung) &&
-  isAbsentOr('boolean', v.cutShort) &&
-  isAbsentOr('boolean', v.isAmbiguous) &&
-  isAbsentOr('string', v.stillRunning) &&
-  isAbsentOr('string', v.suspectedError) &&
-  isAbsentOr('string', v.stuckSubscriptions) &&
-  isAbsentOrList(v.waited, isWaitedWork) &&
-  (v.behavior === undefined || isRecord(v.behavior)) &&
-  isAbsentOr('string', v.via) &&
-  isAbsentOr('boolean', v.unreadable) &&
-  isAbsentOr('string', v.command) &&
-  [v.stoppedWork, v.changedWork].every((list) => isAbsentOrList(list, isNamedWork)) &&
-  [v.work, v.missingWork, v.unjudgedWork].every((list) =>
-    isAbsentOrList(list, (one) => typeof one === 'string'),
-  ) &&
-  isAbsentOrList(
-    v.lostCommands,
-    (one) =>
-      isRecord(one) && typeof one.command === 'string' && [one.certain, one.possible].every(Number.isFinite),
-  ) &&
-  isAbsentOr('string', v.node) &&
-  isAbsentOr('string', v.ending) &&
-  Array.isArray(v.refusals) &&
-  v.refusals.every(
-    (one) =>
-      isRecord(one) &&
-      typeof one.node === 'string' &&
-      typeof one.code === 'string' &&
-      Number.isFinite(one.times),
-  );
-
-/** Whether a value read from storage or a message is a report on programs. */
-export const isProgramsReport = (v: unknown): v is ProgramsReport =>
-  isRecord(v) &&
-  Number.isFinite(v.at) &&
-  isText(v.cause) &&
-  typeof v.shape === 'string' &&
-  Array.isArray(v.programs) &&
-  v.programs.every(isProgramImpact);

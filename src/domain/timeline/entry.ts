@@ -1,7 +1,8 @@
 import { type DrillReport, isDrillReport } from '../drill/drill-result';
 import { isRecord } from '../json';
 import { areMoves, type Move } from '../migration/moves';
-import { isProgramsReport, type ProgramsReport } from '../programs/program-impact';
+import { isProgramsReport } from '../programs/program-guards';
+import type { ProgramsReport } from '../programs/program-impact';
 import { isText, type Text } from '../text';
 
 const TIMELINE_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;

@@ -1,37 +1,28 @@
-import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertOutlivesStop, inspectContainer } from '../../docker/containers';
 import type { Engine } from '../../docker/engine';
 import { type HelperContainer, holdContainer } from '../../docker/helper-container';
 import { LABEL } from '../../docker/labels';
 import type { DrillDeadline } from '../../domain/drill/deadline';
-import {
-  BEFORE_FAULT_MS,
-  type ClientImpact,
-  type DrillReport,
-  type Occurrence,
-} from '../../domain/drill/drill-result';
-import { disconnects, type Fault, faultWords } from '../../domain/drill/faults';
-import { DRILL_KEY, type DrillRecord } from '../../domain/drill/interrupted-drill';
+import type { DrillReport, Occurrence } from '../../domain/drill/drill-result';
+import { type Fault, faultWords } from '../../domain/drill/faults';
+import type { DrillRecord } from '../../domain/drill/interrupted-drill';
 import { type DrillPlan, planDrill } from '../../domain/drill/plan-drill';
 import type { DrillStage } from '../../domain/drill/running-drill';
 import { isSingleServer, noFailoverTried, TRY_A_FAILOVER } from '../../domain/drill/single-server';
-import { type NodeRef, nodeByRef } from '../../domain/failover/failover-plan';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { formatDuration, shortContainerId } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import type { ProgramPosition } from '../../domain/programs/program-positions';
-import { keyInSlots } from '../../domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { containerOf, observedRole, ownSlots } from '../../domain/topology';
+import { containerOf, observedRole } from '../../domain/topology';
 import { topologyHealth } from '../../domain/topology-health';
 import { userAction } from '../../domain/user-actions';
-import type { Provisioner, ServerAccess } from '../../monitor/roles';
+import type { Provisioner } from '../../monitor/roles';
 import { explained } from '../node-handle';
 import { persistenceOf } from '../persistence';
-import { NotYet, waitUntil } from '../wait';
-import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
+import { DrillClients } from './drill-clients';
 import type { ProgramWatch } from './drill-programs';
 import { restoreSettings, settingsOf, settingsToCompare } from './drill-settings';
 import { EarlyDemotion } from './early-demotion';
@@ -332,95 +323,3 @@ const holdRecord = (
     script: 'exec cat > /dev/null',
     labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
   });
-
-/** Clients that can write at all reach this number at once. */
-const FIRST_WRITES = 20;
-
-const FIRST_WRITES_MS = 10_000;
-
-/** What the clients of a drill noticed, and who is now master where the first of them wrote. */
-interface AllImpacts {
-  readonly felt: readonly ClientImpact[];
-  readonly masterAfter: string | undefined;
-}
-
-/** The clients of a drill: one for each master that is written to. */
-class DrillClients {
-  readonly #monitor: ServerAccess;
-  readonly #ways: ClientConnections;
-  readonly #writers: readonly { readonly master: NodeRef; readonly writer: Writer }[];
-  #ended = false;
-
-  constructor(monitor: ServerAccess, topology: TopologySnapshot, { fault, written }: DrillPlan) {
-    this.#monitor = monitor;
-    const connections = new ClientConnections(monitor, !disconnects(fault));
-    this.#ways = connections;
-    this.#writers = written.map((master) => {
-      const name = `${DRILL_KEY}${randomUUID()}`;
-      const node = nodeByRef(topology, master);
-      const [slots] = node ? ownSlots(node) : [];
-      const prefix = slots ? `{${keyInSlots(name, slots)}}` : name;
-      return {
-        master,
-        writer: new Writer(prefix, searchFor(topology, prefix, connections), connections, fault),
-      };
-    });
-  }
-
-  /** The prefixes of their keys. */
-  get keys(): string[] {
-    return this.#writers.map(({ writer }) => writer.prefix);
-  }
-
-  /**
-   * Starts the clients and waits until all have written long enough to show normal behavior.
-   * @throws Failure naming a master that cannot be written to; Cancelled
-   */
-  async begin(signal: AbortSignal): Promise<void> {
-    for (const { writer } of this.#writers) writer.start();
-    for (const { master, writer } of this.#writers) {
-      const test = async () =>
-        (writer.acknowledged >= FIRST_WRITES && writer.writingMs >= BEFORE_FAULT_MS) ||
-        new NotYet(writer.refusals[0]?.words ?? 'no write was acknowledged');
-      await waitUntil(text('Writing to {0}', master.name), test, { signal, timeoutMs: FIRST_WRITES_MS });
-    }
-  }
-
-  /** The longest current wait of any client, in ms. */
-  get waitingMs(): number {
-    return Math.max(...this.#writers.map(({ writer }) => writer.waitingMs));
-  }
-
-  /** Time since any client was last interrupted, in ms. */
-  get calmMs(): number {
-    return Math.min(...this.#writers.map(({ writer }) => writer.calmMs));
-  }
-
-  /**
-   * Stops the clients, checks what they wrote and deletes their keys.
-   * @param since start of the measurement (performance.now())
-   */
-  async end(since: number): Promise<AllImpacts> {
-    this.#ended = true;
-    const all = await Promise.all(
-      this.#writers.map(async ({ master, writer }) => {
-        await writer.stop();
-        const waits = writer.waitsSince(since);
-        const writes = writer.countsAround(since);
-        const found = await verifyWrites(writer, this.#ways, this.#monitor.log);
-        const { acknowledged, refusals } = writer;
-        return {
-          felt: { master: master.name, waits, acknowledged, lost: found?.lost, refusals, writes },
-          found,
-        };
-      }),
-    );
-    return { felt: all.map(({ felt }) => felt), masterAfter: all[0]?.found?.master };
-  }
-
-  /** Stops the clients if they still run, and closes their connections. */
-  async dispose(): Promise<void> {
-    if (!this.#ended) await this.end(0);
-    this.#ways.close();
-  }
-}

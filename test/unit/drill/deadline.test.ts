@@ -1,10 +1,7 @@
 import { expect, test } from 'vitest';
 import { latestHoldEnd } from '../../../src/domain/drill/deadline';
-import {
-  isProgramImpact,
-  type ProgramImpact,
-  programVerdict,
-} from '../../../src/domain/programs/program-impact';
+import { isProgramImpact } from '../../../src/domain/programs/program-guards';
+import { type ProgramImpact, programVerdict } from '../../../src/domain/programs/program-impact';
 import { programsOutcome } from '../../../src/domain/programs/programs-outcome';
 import { render } from '../../../src/domain/text';
 

@@ -185,6 +185,7 @@ test('a program that waits for its own lock on the new master has not hung on th
 
 test.each([forwarded, sampled, counted])(
   '100 good programs with mixed, irregular work all pass, and no pause counts as an interruption: %$',
+  { tags: ['long'] },
   (observe) => {
     const wrong = Array.from({ length: 100 }, (_, seed) => {
       const random = randomFrom(seed);

@@ -1,12 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
 import { programAdvice } from '../../../src/domain/programs/program-advice';
-import {
-  isProgramImpact,
-  type ProgramImpact,
-  programName,
-  programRow,
-} from '../../../src/domain/programs/program-impact';
+import { isProgramImpact } from '../../../src/domain/programs/program-guards';
+import { type ProgramImpact, programName, programRow } from '../../../src/domain/programs/program-impact';
 import { isProgram } from '../../../src/domain/programs/program-log';
 import { programsOutcome } from '../../../src/domain/programs/programs-outcome';
 import { render } from '../../../src/domain/text';

@@ -32,7 +32,7 @@ function whereContainersConnect({ REDIS_CONTAINER_URL }: Variables): Text {
         new URL(REDIS_CONTAINER_URL).host,
       )
     : text(
-        'A container needs another address, which “redis-topology-lab run --endpoint --endpoint-host 0.0.0.0 --auth password” puts in REDIS_CONTAINER_URL.',
+        'A container needs another address, which “redis-topology-lab run --endpoint --endpoint-host 0.0.0.0” puts in REDIS_CONTAINER_URL. Other machines can then connect too, so require a login.',
       );
 }
 

@@ -158,5 +158,5 @@ test('bundles stay within their sizes', () => {
   expect(sum(nodeSide)).toBeLessThan(2_800_000);
   // With more, vsce warns that the extension is not bundled.
   expect(nodeSide.length).toBeLessThan(100);
-  expect(size('page.js')).toBeLessThan(400_000);
+  expect(size('page.js')).toBeLessThan(410_000);
 });

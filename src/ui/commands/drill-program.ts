@@ -80,7 +80,8 @@ export const drillProgramCommand: Command = async (from, args) => {
         command,
         start: () => terminal.start(program, variables),
         hint: async () => connectionHint(command, variables),
-        warn: (what) => void window.showWarningMessage(localize(what)),
+        // Without a button, VS Code shows one line, which ends before the address.
+        warn: (what) => void window.showWarningMessage(localize(what), t('Close')),
         front: opened ? { endpoint: opened.endpoint, ...(oldConnections && { oldConnections }) } : forwarded,
         url: parseRequestUrl(program.url ?? ''),
         urlAdvice: text(

@@ -219,6 +219,8 @@ export class ConnectionLog implements ConnectionListener {
     if (!workload.waits) program.pace.noteActivity(at);
     // A blocked command had nothing to expect until now.
     const since = workload.waits ? at : command.sentAt;
+    if (log.kinds.blocks(command) && command.sentAt === connection.firstUsedAt && at >= log.recoveredAt)
+      workload.endFirstWait();
     const isRefused = code !== undefined && isRefusal(code);
     // A server refuses the commands of a transaction when it queues them, and EXECABORT only repeats that.
     if (!isRefused && (log.isOutdated(node) || code === 'EXECABORT')) {

@@ -40,6 +40,8 @@ export class Workload {
   /** How many of the connections that were open then had ever waited in it. */
   connectionsBefore = 0;
   longestOutage = { from: 0, ms: 0 };
+  /** How many more of its commands may only have been resent. */
+  #resendable = 0;
   #faultAt = 0;
   /** The median time between its commands before the fault. One long pause must not shorten an outage. */
   #dueAfterMs = 0;
@@ -117,6 +119,7 @@ export class Workload {
     this.usualRate = this.isExpected ? this.#rhythm.perSecond : 0;
     this.waitersBefore = waiters;
     this.waitersAfter = 0;
+    this.#resendable = waiters;
     this.troubleSince = undefined;
     this.refusal = undefined;
     this.#presumed = undefined;
@@ -126,6 +129,11 @@ export class Workload {
   send(command: ForwardedCommand): void {
     this.example = command;
     this.keys.set(command.name, command.key);
+  }
+
+  /** The first wait on a new connection has ended. Its client may have resent it for a consumer that has died. */
+  endFirstWait(): void {
+    if (this.#resendable-- > 0 && this.waitersAfter > 1) this.waitersAfter--;
   }
 
   fail(since: number): void {

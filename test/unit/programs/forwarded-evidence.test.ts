@@ -204,3 +204,25 @@ describe('after a planned failover, on the old master', () => {
     expect(all.verdict()).toMatchObject({ verdict: 'failed', ending: 'refused' });
   });
 });
+
+test.each([
+  [1, 'failed'],
+  [3, 'survived'],
+])(
+  'if the clients of 3 consumers resend their command, and %i go on, the program has %s',
+  (alive, expected) => {
+    const { connect, fail, takeOver, verdict } = scene();
+    const old = [connect(), connect(), connect()];
+    for (const consumer of old) consumer.send('blpop jobs', 29_000);
+    fail();
+    for (const consumer of old) consumer.onClientEnd(FAULT);
+    takeOver();
+    const pool = old.map(() => connect());
+    for (const consumer of pool) consumer.send('blpop jobs', 36_000);
+    for (const [i, consumer] of pool.entries()) {
+      consumer.answer(37_000);
+      if (i < alive) consumer.send('blpop jobs', 37_000);
+    }
+    expect(verdict()?.verdict).toBe(expected);
+  },
+);

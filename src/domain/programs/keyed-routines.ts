@@ -59,12 +59,20 @@ interface Group {
   prunedAt: number;
 }
 
+/** What keys that differ only in a number have in common. */
+interface KeyShape {
+  readonly pattern: string;
+  readonly stem: string;
+  /** Where each command with such a key was last counted. Most are counted there again. */
+  known?: Map<string, { readonly group: Group; readonly database: number }>;
+}
+
 /** Sorts the commands of one program by name and key pattern. Times are in ms since 1970. */
 export class KeyedRoutines {
   /** When its first command was answered. */
   since = Number.POSITIVE_INFINITY;
   readonly #groups = new Map<string, Group>();
-  readonly #shapes = new Map<string, { readonly pattern: string; readonly stem: string }>();
+  readonly #shapes = new Map<string, KeyShape>();
   /** By key pattern: how many reads found nothing, and were not followed by a write. */
   readonly #misses = new Map<string, number>();
   readonly #recoveries = new Map<number | undefined, Recovery>();
@@ -186,7 +194,7 @@ export class KeyedRoutines {
     this.#misses.set(pattern, misses + 1);
   }
 
-  #shapeOf(key: string | undefined): { readonly pattern: string; readonly stem: string } {
+  #shapeOf(key: string | undefined): KeyShape {
     if (key === undefined) return { pattern: '', stem: '' };
     if (this.#shapes.size >= MAX_CACHED_KEYS) this.#shapes.clear();
     // Most keys differ only in a number, and finding a pattern costs more than forwarding a command.
@@ -202,7 +210,11 @@ export class KeyedRoutines {
     workload: Workload,
     database: number,
   ): [own: KeyedRoutine, assorted: KeyedRoutine] {
-    const { pattern, stem } = this.#shapeOf(key);
+    const shape = this.#shapeOf(key);
+    const { pattern, stem } = shape;
+    const known = shape.known?.get(name);
+    const same = known?.database === database ? known.group.patterns.get(pattern) : undefined;
+    if (known && same?.workload === workload) return [same, known.group.assorted];
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
     const verb = `${workload.kind} ${workload.kind === 'script' ? '' : name} ${database}`;
     const create = (family: string, keys: string): KeyedRoutine => {
@@ -220,6 +232,7 @@ export class KeyedRoutines {
     const group =
       this.#groups.get(`${workload.shard} ${verb} ${stem}`) ??
       groupOf(this.#groups.size < MAX_GROUPS ? stem : '*');
+    shape.known = (shape.known ?? new Map()).set(name, { group, database });
     const { patterns, assorted } = group;
     if (!patterns.has(pattern) && hasRoom(group, sentAt))
       patterns.set(pattern, create(assorted.family, pattern));

@@ -5,7 +5,7 @@ import {
   SHOWN_ENTRIES,
   uniteEntries,
 } from '../../src/domain/console/entry';
-import { hasPromptOrProgram } from '../../src/domain/console/paste/read-paste';
+import { hasPromptOrProgram } from '../../src/domain/console/paste/line-patterns';
 import { MASK } from '../../src/domain/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import type { CallResult, ConsoleCall } from '../../src/protocol';

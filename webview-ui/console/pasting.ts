@@ -1,6 +1,6 @@
+import { hasPromptOrProgram } from '../../src/domain/console/paste/line-patterns';
 import { type NodeNames, namesToRemember } from '../../src/domain/console/paste/match-servers';
 import { type PasteStep, stepsOf } from '../../src/domain/console/paste/plan-paste';
-import { hasPromptOrProgram } from '../../src/domain/console/paste/read-paste';
 import type { NodeSnapshot } from '../../src/domain/snapshot';
 import { PastedText, type Review, type Surroundings } from './pasted-text';
 import type { Outcome } from './queues';

@@ -1,5 +1,5 @@
 import { type ToolCall, toolWords } from '../cluster-tool';
-import { decode, isCommand, joinWords, splitLine } from '../command-line';
+import { isCommand, joinWords } from '../command-line';
 import { findCommand, type ListedCommand } from '../command-list';
 import { withAsciiSyntax } from '../full-width';
 import {
@@ -13,12 +13,25 @@ import {
   hintedAlias,
   isContainerId,
   isLocal,
-  isUnread,
-  splitAlias,
   unreadAlias,
 } from './aliases';
+import { hinted, IMPLIED, type Session, serverOf } from './author-session';
 import type { ComposeService } from './compose-services';
 import { ConfigFile } from './config-file';
+import {
+  COMMENT,
+  DECORATION,
+  DIRECTIVE,
+  LIST_MARKER,
+  LOOP_START,
+  PROGRAMS,
+  PROSE,
+  REDIS_PROMPT,
+  REPLY,
+  SETTING,
+  SHELL_PROMPT,
+  WIRING,
+} from './line-patterns';
 import { linesOf, variablesIn } from './lines';
 import { isTrib, readTool, withAnswer } from './read-tool';
 import {
@@ -41,6 +54,7 @@ import {
   shellOf,
   splitShellLine,
 } from './shell-line';
+import { fits, splitComment } from './split-comment';
 
 /** A command for Redis, still with the tutorial's addresses. */
 export interface PastedCommand {
@@ -79,54 +93,11 @@ interface ShellPrompt {
   readonly mayBeComment?: boolean;
 }
 
-const WIRING =
-  /(?:--cluster|redis-trib(?:\.rb)?|create-cluster) +(?:create|add-node)|cluster +(?:meet|addslots|replicate)\w* +[\w$%{]|(?:replicaof|slaveof) +(?!no one)[\w$%{.-]+\}? +[\d$%]|sentinel +monitor +\w|_(?:MASTER|PRIMARY)_HOST/i;
-
 export interface Paste {
   readonly commands: readonly PastedCommand[];
   readonly leftOut: readonly LeftOutLine[];
   readonly facts: readonly Fact[];
 }
-
-/** The group is the machine's name. */
-const SHELL_PROMPT =
-  /^(?:\(\w+\) )?(?:PS(?: [^>]*)?>|[A-Za-z]:\\[^>]*>(?! *\S*\.(?:txt|log))|\[?[\w.-]+@([\w.-]+)(?:[: ][^#$%]*)?\]? ?[#$%]|(?:ba)?sh-[\d.]+[#$]|[/~][\w/.-]* ?[#$]|➜ +\S+ |[$%❯] )\s*/;
-
-const REDIS_PROMPT =
-  /^(?:(?:(?:redis|valkey) )?([\w.-]+|\[?::1\]?)[:：](\d+)(?:\[(\d+)\])?(?:\([\w ]+\))? ?|(\w[\w.-]*|not connected)?(?:\[(\d+)\])?(?:\(TX\))?)[>＞](?!>)\s*/;
-
-const LIST_MARKER = /^(?:\d+[.、](?!\d)|[-*•]|=>)\s*/;
-
-const PROGRAMS =
-  /^(?:sudo|winpty|docker(?:-compose)?|podman|kubectl|(?:& |start (?:cmd \/[kc] )?|ruby |nohup )?(?:["'][^"']*[/\\]|\S*[/\\])?(?:redis|valkey)-(?:cli|server|sentinel|benchmark|trib\.rb)(?:\.exe)?["']?|\S*create-cluster|echo(?= .*[|>])|printf|sed|tee|telnet|ssh|notepad|cd|ls|cat|vim?|nano|mkdir|cp|mv|rm|ps|kill|tail|bash|sh|systemctl|apt(?:-get)?|yum|brew|wget|curl|tar|export|sleep|for \w+ in)(?:\s|$)/;
-
-const LOOP_START = /^(?:for \w+ in |for ?\(\(|while (?:\[|.*; *do$))/;
-
-const COMMENT = /^(?:[#＃]|\/\/|--(?:\s|$))/;
-
-/** Fences and rules. They are not worth a mention. */
-const DECORATION = /^(?:(?:```|~~~)\w*|[-=_*]{3,}|)$/;
-
-const REPLY =
-  /^(?:\d+\) |\((?:integer|error|nil|empty)|"|OK$|PONG$|QUEUED$|-> Redirected|\w+:\S*$|[\da-f]{40} )/;
-
-const DIRECTIVE =
-  /^(?:port|bind|dir|daemonize|logfile|pidfile|dbfilename|append\w+|requirepass|masterauth|maxmemory|save|[a-z]+(?:-[a-z]+)+) \S/;
-
-/** The directives that are commands too. */
-const SETTING =
-  /^(?:(?:replicaof|slaveof) (?!no one)|sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass) )/i;
-
-/** Many commands are English words. A heading or a sentence begins with a capital, has an article, or goes on in Chinese. */
-const PROSE =
-  /^[A-Z][a-z]+(?: [a-z,-]+)*[.:]?$|^[A-Z][a-z]+ .*[a-z][.:]$|^\S+ (?:\S+ )*the \S+ |^\S+ \p{sc=Han}|\p{sc=Han}.*[。：]\s*$/u;
-
-/** Whether a line begins with a prompt or a program, so that no server would take it as it is. */
-export const hasPromptOrProgram = (text: string): boolean =>
-  linesOf(text).some(
-    (line) =>
-      typeof line !== 'string' || [SHELL_PROMPT, REDIS_PROMPT, PROGRAMS].some((start) => start.test(line)),
-  );
 
 /**
  * Finds the commands for Redis in text from a tutorial.
@@ -138,15 +109,6 @@ export function readPaste(text: string, list: readonly ListedCommand[]): Paste {
     if (typeof line === 'string') reader.read(line);
     else reader.readService(line);
   return reader.finish();
-}
-
-/** Where the tutorial's author is typing. */
-interface Session {
-  readonly server: Alias | undefined;
-  /** The port that its prompt shows. Inside a container, that says nothing about the server. */
-  readonly port: number;
-  readonly database?: number | undefined;
-  readonly isOfHeading?: boolean;
 }
 
 class PasteReader {
@@ -536,26 +498,6 @@ class PasteReader {
   }
 }
 
-/** A prompt that is open knows better which replica is meant, but not whether the author has moved on to another role. */
-function hinted(session: Session | undefined, hint: Alias | undefined): Omit<Session, 'port'> | undefined {
-  const { server = IMPLIED } = session ?? {};
-  const isAtReplica = !/^:(?:6379)?$|master|primary/.test(server);
-  const agrees =
-    hint === server || (hint === 'replica' ? isAtReplica : hint === 'master' && session && !isAtReplica);
-  return !hint || agrees || isUnread(server) ? session : { server: hint };
-}
-
-/** The server of a redis-cli that was given no address. */
-const IMPLIED = ':';
-
-function serverOf(container: Alias | undefined, host: string | undefined, port: number | undefined): Alias {
-  if (!isLocal(host)) return addressAlias(host, port ?? DEFAULT_PORT);
-  if (!container) return port === undefined ? IMPLIED : `:${port}`;
-  const own = splitAlias(container).port;
-  if (port === undefined || port === (own ?? DEFAULT_PORT) || port === DEFAULT_PORT) return container;
-  return own === undefined ? `${container}:${port}` : `:${port}`;
-}
-
 /** What a shell would pass on; undefined if only a shell knows. Slots keep their braces, and later become a range. */
 function expand(command: readonly ShellWord[]): string[] | undefined {
   const values = command.map(({ value }) => value);
@@ -563,31 +505,4 @@ function expand(command: readonly ShellWord[]): string[] | undefined {
   if (isCommand(values, 'CLUSTER ADDSLOTS', 'CLUSTER DELSLOTS')) return values;
   const words = command.map(({ value, kind }) => (kind === 'range' ? expandBraces(value) : [value]));
   return words.every((one) => one !== undefined) ? words.flat() : undefined;
-}
-
-function fits({ arity }: ListedCommand, { length }: readonly string[]): boolean {
-  // Without words, a quote is not closed, which is reported as such.
-  return arity === undefined || length === 0 || (arity < 0 ? length >= -arity : length === arity);
-}
-
-/** Separates a comment and a final semicolon. `#` and `--` can be arguments too, if the command needs them. */
-function splitComment(
-  typed: string,
-  list: readonly ListedCommand[],
-): { line: string; words: string[]; comment: string } {
-  const split = (at: number) => {
-    const line = typed
-      .slice(0, at)
-      .trim()
-      .replace(/ ?[;；]$/, '');
-    return { line, words: splitLine(line)?.map(decode) ?? [], comment: typed.slice(at) };
-  };
-  for (const { index } of typed.matchAll(/(?<!\S)(?:#+|＃|\/\/|--)(?= \S|\p{sc=Han})/gu)) {
-    const before = split(index);
-    if (index === 0) return before;
-    const found = findCommand(list, before.words);
-    const isPattern = /^sort/i.test(before.line) && / get$/i.test(before.line);
-    if (before.words.length > 0 && !isPattern && (!found || fits(found, before.words))) return before;
-  }
-  return split(typed.length);
 }

@@ -1,0 +1,46 @@
+/** What the lines of a tutorial look like. */
+
+import { linesOf } from './lines';
+
+export const WIRING =
+  /(?:--cluster|redis-trib(?:\.rb)?|create-cluster) +(?:create|add-node)|cluster +(?:meet|addslots|replicate)\w* +[\w$%{]|(?:replicaof|slaveof) +(?!no one)[\w$%{.-]+\}? +[\d$%]|sentinel +monitor +\w|_(?:MASTER|PRIMARY)_HOST/i;
+
+/** The group is the machine's name. */
+export const SHELL_PROMPT =
+  /^(?:\(\w+\) )?(?:PS(?: [^>]*)?>|[A-Za-z]:\\[^>]*>(?! *\S*\.(?:txt|log))|\[?[\w.-]+@([\w.-]+)(?:[: ][^#$%]*)?\]? ?[#$%]|(?:ba)?sh-[\d.]+[#$]|[/~][\w/.-]* ?[#$]|➜ +\S+ |[$%❯] )\s*/;
+
+export const REDIS_PROMPT =
+  /^(?:(?:(?:redis|valkey) )?([\w.-]+|\[?::1\]?)[:：](\d+)(?:\[(\d+)\])?(?:\([\w ]+\))? ?|(\w[\w.-]*|not connected)?(?:\[(\d+)\])?(?:\(TX\))?)[>＞](?!>)\s*/;
+
+export const LIST_MARKER = /^(?:\d+[.、](?!\d)|[-*•]|=>)\s*/;
+
+export const PROGRAMS =
+  /^(?:sudo|winpty|docker(?:-compose)?|podman|kubectl|(?:& |start (?:cmd \/[kc] )?|ruby |nohup )?(?:["'][^"']*[/\\]|\S*[/\\])?(?:redis|valkey)-(?:cli|server|sentinel|benchmark|trib\.rb)(?:\.exe)?["']?|\S*create-cluster|echo(?= .*[|>])|printf|sed|tee|telnet|ssh|notepad|cd|ls|cat|vim?|nano|mkdir|cp|mv|rm|ps|kill|tail|bash|sh|systemctl|apt(?:-get)?|yum|brew|wget|curl|tar|export|sleep|for \w+ in)(?:\s|$)/;
+
+export const LOOP_START = /^(?:for \w+ in |for ?\(\(|while (?:\[|.*; *do$))/;
+
+export const COMMENT = /^(?:[#＃]|\/\/|--(?:\s|$))/;
+
+/** Fences and rules. They are not worth a mention. */
+export const DECORATION = /^(?:(?:```|~~~)\w*|[-=_*]{3,}|)$/;
+
+export const REPLY =
+  /^(?:\d+\) |\((?:integer|error|nil|empty)|"|OK$|PONG$|QUEUED$|-> Redirected|\w+:\S*$|[\da-f]{40} )/;
+
+export const DIRECTIVE =
+  /^(?:port|bind|dir|daemonize|logfile|pidfile|dbfilename|append\w+|requirepass|masterauth|maxmemory|save|[a-z]+(?:-[a-z]+)+) \S/;
+
+/** The directives that are commands too. */
+export const SETTING =
+  /^(?:(?:replicaof|slaveof) (?!no one)|sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass) )/i;
+
+/** Many commands are English words. A heading or a sentence begins with a capital, has an article, or goes on in Chinese. */
+export const PROSE =
+  /^[A-Z][a-z]+(?: [a-z,-]+)*[.:]?$|^[A-Z][a-z]+ .*[a-z][.:]$|^\S+ (?:\S+ )*the \S+ |^\S+ \p{sc=Han}|\p{sc=Han}.*[。：]\s*$/u;
+
+/** Whether a line begins with a prompt or a program, so that no server would take it as it is. */
+export const hasPromptOrProgram = (text: string): boolean =>
+  linesOf(text).some(
+    (line) =>
+      typeof line !== 'string' || [SHELL_PROMPT, REDIS_PROMPT, PROGRAMS].some((start) => start.test(line)),
+  );

@@ -1,0 +1,29 @@
+import { decode, splitLine } from '../command-line';
+import { findCommand, type ListedCommand } from '../command-list';
+
+export function fits({ arity }: ListedCommand, { length }: readonly string[]): boolean {
+  // Without words, a quote is not closed, which is reported as such.
+  return arity === undefined || length === 0 || (arity < 0 ? length >= -arity : length === arity);
+}
+
+/** Separates a comment and a final semicolon. `#` and `--` can be arguments too, if the command needs them. */
+export function splitComment(
+  typed: string,
+  list: readonly ListedCommand[],
+): { line: string; words: string[]; comment: string } {
+  const split = (at: number) => {
+    const line = typed
+      .slice(0, at)
+      .trim()
+      .replace(/ ?[;；]$/, '');
+    return { line, words: splitLine(line)?.map(decode) ?? [], comment: typed.slice(at) };
+  };
+  for (const { index } of typed.matchAll(/(?<!\S)(?:#+|＃|\/\/|--)(?= \S|\p{sc=Han})/gu)) {
+    const before = split(index);
+    if (index === 0) return before;
+    const found = findCommand(list, before.words);
+    const isPattern = /^sort/i.test(before.line) && / get$/i.test(before.line);
+    if (before.words.length > 0 && !isPattern && (!found || fits(found, before.words))) return before;
+  }
+  return split(typed.length);
+}

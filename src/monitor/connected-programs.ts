@@ -1,9 +1,9 @@
-import { isLoopback } from '../domain/addresses/addresses';
 import { errorMessage } from '../domain/failure';
 import { type ListedClient, parseClientList } from '../domain/parse/client-list';
 import { mayBeSameProgram } from '../domain/programs/mixed-versions';
 import { type ConnectedProgram, groupByProgram, programKey } from '../domain/programs/program-identity';
 import { isProgram } from '../domain/programs/program-log';
+import { withoutUnnamedNodes } from '../domain/programs/unnamed-nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { deepEqual } from '../domain/util/deep-equal';
 import type { TopologySource } from './topology-source';
@@ -34,31 +34,16 @@ const QUIT_MS = 10_000;
 const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
   goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
 
-/** All that a sentinel or a replica sends before it is logged in. */
-const NODE_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?|subscribe|publish)$/;
-
-/**
- * A node whose login is rejected cannot set its name. In the host's network, its address tells nothing. In a pod, the
- * loopback address is that of probes, and of our own attempts to log in.
- */
-const isRejectedNode = (
-  { name, library, host, command }: ListedClient,
-  nodes: readonly NodeSnapshot[],
-): boolean =>
-  name === '' &&
-  library === '' &&
-  NODE_COMMAND.test(command) &&
-  nodes.some(({ container, pod }) =>
-    pod
-      ? isLoopback(host) || pod.ip === host
-      : !isLoopback(host) && container?.ip === host && container.networkName !== 'host',
-  );
-
 /** The connections of programs to a node; undefined if the node does not list them. */
-async function programsOn(monitor: Monitor, node: NodeSnapshot): Promise<ListedClient[] | undefined> {
+async function programsOn(
+  monitor: Monitor,
+  node: NodeSnapshot,
+  nodes: readonly NodeSnapshot[],
+): Promise<ListedClient[] | undefined> {
   try {
     const connection = await monitor.connectionTo(node.id);
-    return parseClientList(String(await connection.run(['CLIENT', 'LIST']))).filter(isProgram);
+    const clients = parseClientList(String(await connection.run(['CLIENT', 'LIST'])));
+    return withoutUnnamedNodes(clients, nodes).filter(isProgram);
   } catch (error) {
     // Polling reports a node that does not respond, and a user may lack the permission.
     monitor.log.debug(`programs on ${node.name}: ${errorMessage(error)}`);
@@ -68,12 +53,13 @@ async function programsOn(monitor: Monitor, node: NodeSnapshot): Promise<ListedC
 
 /** The programs that are connected to some nodes now. Nodes that do not respond have none. */
 export async function connectedPrograms(
-  monitor: Monitor,
+  monitor: Monitor & Pick<TopologySource, 'store'>,
   nodes: readonly NodeSnapshot[],
 ): Promise<ConnectedProgram[]> {
   const listed = nodes.map(async (node) => ({
     node: node.name,
-    clients: (await programsOn(monitor, node)) ?? [],
+    clients:
+      (await programsOn(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
   }));
   return groupByProgram(await Promise.all(listed));
 }
@@ -159,10 +145,10 @@ export class ProgramList {
     const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
     if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
     Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
-    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.#monitor, node);
+    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.#monitor, node, nodes);
     listing.asking = false;
     if (!clients) return;
-    listing.clients = clients.filter((client) => !isRejectedNode(client, nodes));
+    listing.clients = clients;
     this.#stale = true;
     this.#onListed?.();
   }

@@ -14,6 +14,7 @@ import { isProgram, ProgramLog } from '../domain/programs/program-log';
 import { type ProgramPosition, sampledPositions } from '../domain/programs/program-positions';
 import { sampledEvidence, worksSteadily } from '../domain/programs/sampled-evidence';
 import type { Period } from '../domain/programs/sampled-workloads';
+import { withoutUnnamedNodes } from '../domain/programs/unnamed-nodes';
 import type { NodeSnapshot } from '../domain/snapshot';
 import { joinTexts, type Text, text } from '../domain/text';
 import { topologyStructure } from '../domain/topology';
@@ -67,6 +68,7 @@ const QUESTIONS = [
 async function sampleNode(
   connection: NodeConnection,
   node: string,
+  nodes: readonly NodeSnapshot[],
 ): Promise<{ sample: Omit<NodeSample, 'lackingScripts'>; tookMs: number }> {
   const askedAt = Date.now();
   const replies = await connection.batch(QUESTIONS, ANSWER_MS);
@@ -82,7 +84,7 @@ async function sampleNode(
       at: Date.now(),
       isMaster: role.get('role') === 'master',
       replicationId: role.get('master_replid') ?? node,
-      clients: parseClientList(clients),
+      clients: withoutUnnamedNodes(parseClientList(clients), nodes),
       commands: commandCounts(stats),
       refusals: refusalCounts(parseInfo(errors)),
       misses: Number(parseInfo(totals).get('keyspace_misses') ?? 0),
@@ -334,11 +336,11 @@ export class ProgramObserver {
       ({ id, intended, container }) =>
         intended !== 'sentinel' && container?.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
     );
-    await Promise.all(due.map((node) => this.#sample(node)));
+    await Promise.all(due.map((node) => this.#sample(node, nodes)));
   }
 
   /** Never rejects. */
-  async #sample({ id, name }: NodeSnapshot): Promise<void> {
+  async #sample({ id, name }: NodeSnapshot, nodes: readonly NodeSnapshot[]): Promise<void> {
     const target = this.#monitor.targetTo(id);
     if (!target) return;
     // One sample at a time.
@@ -346,7 +348,7 @@ export class ProgramObserver {
     let restMs = 0;
     try {
       const connection = this.#connectionTo(id, target);
-      const { sample: seen, tookMs } = await sampleNode(connection, name);
+      const { sample: seen, tookMs } = await sampleNode(connection, name, nodes);
       // The reply is long, so it is only asked for when it matters.
       if (seen.clients.some(({ blocked, command }) => blocked && !KNOWN_WAITING.has(command)))
         this.#waiting ??= waitingCommands((await connection.batch([['COMMAND']], ANSWER_MS))[0]);

@@ -215,9 +215,10 @@ async function enter(entrance: Entrance, route: DirectRoute | 'tunnel'): Promise
   });
   try {
     await redis.connect();
-    await greet(redis, timeoutMs);
+    const isServing = await greet(redis, timeoutMs);
     await logIn(redis, target, timeoutMs);
-    introduce(redis, target);
+    const introduced = introduce(redis, target, timeoutMs, isServing);
+    if (!isServing) await introduced;
   } catch (error) {
     redis.disconnect();
     stream.destroy();
@@ -248,14 +249,17 @@ const NOT_REDIS = 'it does not reply as a Redis or Valkey server does';
 /**
  * Checks that the other side speaks the Redis protocol before it is sent a login: the port may belong to another
  * program.
+ * @returns whether it replied without an error
  */
-async function greet(redis: Redis, timeoutMs: number): Promise<void> {
+async function greet(redis: Redis, timeoutMs: number): Promise<boolean> {
   try {
     const reply = await within(timeoutMs, redis.call('PING'));
     if (reply !== 'PONG') throw new NotRedis(NOT_REDIS);
+    return true;
   } catch (error) {
-    // Any other error comes from a server that requires a login or is still loading.
+    // Any other error comes from a server that requires a login, is busy or is still loading.
     if (!isReplyError(error) || TURNED_AWAY.test(error.message)) throw error;
+    return false;
   }
 }
 
@@ -271,11 +275,23 @@ async function logIn(redis: Redis, target: Target, timeoutMs: number): Promise<v
 }
 
 /**
- * Names the connection, so that CLIENT LIST tells it from the connections of programs. Not awaited, since nothing depends
- * on it: a user may lack the permission, and the next command reports a broken connection.
+ * Names the connection, so that CLIENT LIST tells it from the connections of programs. Never rejects: a user may lack the
+ * permission, and the next command reports a broken connection.
+ * @param isServing whether the server has just executed a command, so that its reply need not be waited for
  */
-function introduce(redis: Redis, { clientName = OWN_CLIENT_NAME }: Target): void {
-  redis.call('CLIENT', 'SETNAME', clientName).catch(() => {});
+async function introduce(
+  redis: Redis,
+  { clientName = OWN_CLIENT_NAME }: Target,
+  timeoutMs: number,
+  isServing: boolean,
+): Promise<void> {
+  const named = redis.call('CLIENT', 'SETNAME', clientName).catch((error: unknown) => {
+    // Of the two, only HELLO is accepted during a long script.
+    if (!isServing && errorMessage(error).startsWith('BUSY '))
+      return redis.call('HELLO', '2', 'SETNAME', clientName);
+    throw error;
+  });
+  await (isServing ? named : within(timeoutMs, named)).catch(() => {});
 }
 
 /**

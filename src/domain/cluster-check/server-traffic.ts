@@ -1,5 +1,5 @@
 import { addressOf, isInternal, type ListedClient, OWN_CLIENT_NAME } from '../parse/client-list';
-import type { SentCommand } from '../parse/monitor';
+import { isSentinelHello, type SentCommand } from '../parse/monitor';
 import { type Incident, isFlush, type Sender } from './finding';
 import { type Bytes, slotOf, strayKey } from './key-names';
 import { callsScript, wordsOf } from './key-positions';
@@ -223,6 +223,3 @@ function introduce(connection: Connection, command: SentCommand): void {
   connection.sender = { ...connection.sender, name: value };
   connection.isInternal = value.split(':', 1)[0] === OWN_CLIENT_NAME;
 }
-
-const isSentinelHello = (command: SentCommand): boolean =>
-  (command.name === 'PUBLISH' || command.name === 'SUBSCRIBE') && command.word(1) === '__sentinel__:hello';

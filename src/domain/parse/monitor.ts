@@ -13,6 +13,10 @@ export interface SentCommand {
   word(index: number): string;
 }
 
+/** Tells the connection of a sentinel even if it has no name. */
+export const isSentinelHello = ({ name, word }: SentCommand): boolean =>
+  (name === 'PUBLISH' || name === 'SUBSCRIBE') && word(1) === '__sentinel__:hello';
+
 /** What drills keep of a command: neither keys nor values. */
 export interface MonitoredCommand extends Pick<SentCommand, 'at' | 'source'> {
   /** As in `CLIENT LIST`: in lowercase, and with its subcommand if that decides whether it writes. */

@@ -121,7 +121,7 @@ export async function drill(
     await clients.begin(work.signal);
     await work.programStarted;
     await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved } = await breakNode(
+    const { at, from, lastedMs, events, haveMoved, earlyEnd } = await breakNode(
       monitor,
       record,
       plan,
@@ -131,6 +131,7 @@ export async function drill(
     ).finally(async () => {
       if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
     });
+    if (earlyEnd) remarks.push(earlyEnd);
     enter('recovery');
     work.step(text('Waiting for {0} to recover', topology.name));
     const trouble = await waitForRecovery(
@@ -196,6 +197,7 @@ async function breakNode(
   };
   const { endsByItself } = FAULT_KINDS[plan.fault];
   let haveMoved = false;
+  let earlyEnd: Text | undefined;
   try {
     await work.proveLock?.();
     work.step(begin(plan.victim.name));
@@ -226,6 +228,7 @@ async function breakNode(
       await continueFault(monitor, record, { beforeMs, lastedMs }, work);
       beforeMs = lastedMs;
     }
+    if (plan.rescue.kind === 'failover' && plan.shape === 'sentinel') earlyEnd = await witness.earlyEnd();
   } catch (error) {
     throw explained(begin(plan.victim.name), error);
   } finally {
@@ -237,7 +240,7 @@ async function breakNode(
       }),
     );
   }
-  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved };
+  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved, earlyEnd };
 }
 
 class StillBroken extends Failure {}

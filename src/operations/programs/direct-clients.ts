@@ -4,6 +4,7 @@ import { type ListedClient, parseClientList } from '../../domain/parse/client-li
 import { identityOf } from '../../domain/programs/program-identity';
 import { isProgram } from '../../domain/programs/program-log';
 import type { TrafficLog } from '../../domain/programs/traffic-log';
+import { withoutUnnamedNodes } from '../../domain/programs/unnamed-nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { dataNodes, observedRole } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
@@ -42,7 +43,8 @@ async function directOn(monitor: ServerAccess, node: NodeSnapshot, traffic: Traf
 async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<ListedClient[]> {
   try {
     const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
-    return parseClientList(String(reply)).filter(isProgram);
+    const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
+    return withoutUnnamedNodes(parseClientList(String(reply)), nodes).filter(isProgram);
   } catch (error) {
     // Such a node cannot be sampled either.
     monitor.log.warn(`the clients of ${name} could not be listed: ${errorMessage(error)}`);

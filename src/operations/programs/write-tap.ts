@@ -1,3 +1,4 @@
+import { isSentinelHello } from '../../domain/parse/monitor';
 import { type DroppedWrites, STAYED_MS, WriteTally } from '../../domain/programs/dropped-writes';
 import { CommandFeed } from '../../redis/command-feed';
 import type { Target } from '../../redis/dial';
@@ -22,9 +23,9 @@ export class WriteTap {
   /** @throws NoRoute, NoReply, ServerError */
   async open(target: Target): Promise<void> {
     this.#feed = await CommandFeed.open(target, {
-      onCommand: (command) => {
+      onCommand: (command, sent) => {
         const replacedAt = this.#replacedAt();
-        if (replacedAt === undefined) return;
+        if (replacedAt === undefined || isSentinelHello(sent)) return;
         // A server that is frozen in the middle of a command sends its reply, and this line, when it continues.
         const isInFlight = command.at < replacedAt;
         if (this.#tally.add(isInFlight ? { ...command, at: Date.now() } : command, isInFlight))

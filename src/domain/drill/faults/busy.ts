@@ -16,6 +16,11 @@ export const busy: FaultKind = {
   },
   meaning: 'a long script runs, and everyone else waits.',
   howToEnd: text('The script that blocks the node ends by itself within about a minute.'),
+  endedEarly: (node) =>
+    text(
+      'The script on {0} ended before the drill ended it. Sentinels kill a long script after about 5 s. The old master then accepts writes until its clients have moved, and these writes are lost. To hold a fault for longer, freeze the node.',
+      node,
+    ),
   silences: true,
   isTakenForDown: true,
   endsByItself: 'afterPlannedTime',

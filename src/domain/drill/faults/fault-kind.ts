@@ -15,6 +15,8 @@ export interface FaultKind {
   readonly lesson?: Text;
   /** How the user ends it if the drill cannot, unless the drill's record says that. */
   readonly howToEnd?: Text;
+  /** The report's remark if others may end it before the drill does, and have done so. */
+  readonly endedEarly?: (node: string) => Text;
 
   /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
   readonly stopsServer?: true;

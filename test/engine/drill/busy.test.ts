@@ -1,0 +1,52 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Fault } from '../../../src/domain/drill/faults';
+import { OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
+import { render } from '../../../src/domain/text';
+import { drill } from '../../../src/operations/drill/run-drill';
+import { endScript, startScript } from '../../../src/operations/drill/scripts';
+import { ownConnection } from '../../../src/operations/node-handle';
+import { quickFailover, work } from '../../fixtures/fixture';
+import { headOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+
+const { fixture, create } = topologiesPerTest();
+const options = { tags: ['release'], timeout: 180_000 };
+
+test.for([
+  ['redis:6.2', {}],
+  ['redis:8.0', { auth: 'password' }],
+] as const)(
+  'a connection that is opened during a long script on %s has our name',
+  options,
+  async ([image, auth]) => {
+    const master = headOf(await create('replication', image, { replicas: 0, ...auth }));
+    await fixture.run(master, 'CONFIG', 'SET', 'lua-time-limit', '100');
+    await startScript(fixture.monitor, master, 30_000);
+    await sleep(200);
+    const connection = ownConnection(fixture.monitor, master);
+    onTestFinished(() => connection.close());
+    await expect(connection.run(['DBSIZE'])).rejects.toThrow(/^BUSY/);
+    await endScript(fixture.monitor, master.id);
+    await expect.poll(() => connection.run(['CLIENT', 'GETNAME'])).toBe(OWN_CLIENT_NAME);
+  },
+);
+
+// With the shorter time, sentinels reconnect while the server is busy.
+test.for([5000, 2000])(
+  'with down-after %i, a drill says that sentinels ended its script, and takes neither them nor itself for programs',
+  options,
+  async (downAfterMs) => {
+    const { id } = await create('sentinel', 'redis:8.0', quickFailover(downAfterMs));
+    const run = (fault: Fault) =>
+      drill(fixture.monitor, id, headOf(fixture.get(id)).id, fault, { ...work(), report() {} });
+    const { programs, remarks = [] } = await run('busy');
+    expect(programs).toEqual([]);
+    // With the shorter time, the drill may be over before the script is killed.
+    if (downAfterMs === 5000)
+      expect(remarks.map((remark) => render(remark))).toEqual([
+        expect.stringContaining('Sentinels kill a long script'),
+      ]);
+    expect((await run('kill')).programs).toEqual([]);
+  },
+);

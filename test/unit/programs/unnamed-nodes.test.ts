@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { withoutUnnamedNodes } from '../../../src/domain/programs/unnamed-nodes';
+import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { client } from './looks';
+
+const sentinelAt = (ip: string) =>
+  ({ intended: 'sentinel', container: { ip, state: 'running' } }) as NodeSnapshot;
+const unnamed = (host: string, command = 'publish') => client({ name: '', library: '', host, command });
+const link = (kind: string) => client({ name: `sentinel-1a2b3c4d-${kind}`, host: '127.0.0.1' });
+
+test('an unnamed publisher at the address of a sentinel is left out, but not a writer there or a publisher elsewhere', () => {
+  const programs = [unnamed('10.0.0.5', 'set'), unnamed('10.0.0.1')];
+  expect(withoutUnnamedNodes([unnamed('10.0.0.5'), ...programs], [sentinelAt('10.0.0.5')])).toEqual(programs);
+});
+
+test('on the loopback address, an unnamed publisher is left out only if a sentinel lacks a connection', () => {
+  const nodes = [sentinelAt('127.0.0.1')];
+  expect(withoutUnnamedNodes([link('pubsub'), unnamed('127.0.0.1')], nodes)).toEqual([link('pubsub')]);
+  const all = [link('pubsub'), link('cmd'), unnamed('127.0.0.1')];
+  expect(withoutUnnamedNodes(all, nodes)).toEqual(all);
+});

@@ -141,7 +141,7 @@ journey(
     await picture('1-hanging');
 
     const headline = (name: RegExp) => dashboard.report.getByRole('heading', { name });
-    await headline(/^node server\.mjs hung for \d+ s and .*lost/).waitFor();
+    await headline(/^node server\.mjs hung, was interrupted for \d+ s, and .*lost/).waitFor();
     await picture('2-failed');
     await page.setViewportSize(OPTIONS.viewport);
     const fix = (await dashboard.report.locator('.fix code').first().textContent()) ?? '';
@@ -187,7 +187,7 @@ journey(
     await takeFirst('Keep them');
     await workbench.answerDialog(`Freeze ${master}`, 'Start');
     const headline = (says: RegExp) => dashboard.report.getByRole('heading', { name: says });
-    await headline(/hung for \d+ s and .*lost/).waitFor({ timeout: 120_000 });
+    await headline(/hung, was interrupted for \d+ s, and .*lost/).waitFor({ timeout: 120_000 });
     await picture('1-failed');
     const fix = await dashboard.report.locator('.fix code').first().textContent();
     expect(fix).toBe('socketTimeout: 2000');

@@ -253,7 +253,7 @@ test('headline, figures and chart are those of your program, after the line to c
   const o = await open();
   await o.show(sentinel(), {}, { timeline: [drilled({ ...sentinelDrill, programs: [hungProgram] })] });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
-  expect(await verdict(o)).toBe('shop hung for 37 s and lost 371 writes.');
+  expect(await verdict(o)).toBe('shop hung, was interrupted for 37 s, and lost 371 writes.');
   expect(await visibleText(report(o))).toMatch(
     /Failed\s+shop hung.*failoverDetector: true.*Interrupted for/s,
   );

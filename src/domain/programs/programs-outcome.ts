@@ -27,7 +27,7 @@ function headlineLoss({ lostWrites = 0, possiblyLostWrites = 0 }: ProgramImpact)
   return possiblyLostWrites ? text('lost {0} to {1} writes', least, most) : text('lost {0} writes', least);
 }
 
-/** Such as "shop hung for 37 s and lost 197 writes." */
+/** Such as "shop hung for 37 s." If it lost writes, the time includes that in which a replaced master answered it. */
 function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]): Text {
   const { outcome, cutShort, hung, silentMs, pauseMs = NOTICED_MS } = program;
   const [name, loss] = [programTitle(program, all), headlineLoss(program)];
@@ -36,7 +36,9 @@ function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]):
   if (outcome === 'gone' && !cutShort)
     return loss ? text('{0} did not come back and {1}.', name, loss) : text('{0} did not come back.', name);
   if (hung && silentMs > 0)
-    return loss ? text('{0} hung for {1} and {2}.', name, time, loss) : text('{0} hung for {1}.', name, time);
+    return loss
+      ? text('{0} hung, was interrupted for {1}, and {2}.', name, time, loss)
+      : text('{0} hung for {1}.', name, time);
   return loss
     ? text('{0} was interrupted for {1} and {2}.', name, time, loss)
     : text('{0} hung until the fault was undone.', name);

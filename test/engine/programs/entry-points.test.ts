@@ -28,7 +28,7 @@ test('run --drill fails a program that loses writes, and says what to change', a
     ...commandOf(shop),
   );
   expect(stdout, stderr.slice(-500)).toMatch(
-    /\nThe drill failed\. shop hung for [\d.]+ s and (may have )?lost (\d+|up) to \d+ writes\./,
+    /\nThe drill failed\. shop hung, was interrupted for [\d.]+ s, and (may have )?lost (\d+|up) to \d+ writes\./,
   );
   expect(stdout).toMatch(/\n {4}slotsRefreshInterval: 2000\n\nThe drill failed\. .*\n$/);
   expect(readFileSync(junit, 'utf8')).toMatch(/name="shop survives".*\n\s*<failure /);

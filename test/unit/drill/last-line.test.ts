@@ -8,7 +8,12 @@ import { curedProgram, hungProgram, sentinelDrill } from '../../page/snapshots/d
 const LIMIT = { maxProgramOutage: 1000 };
 
 test.each<[string, Partial<DrillReport>, Limits, RegExp]>([
-  ['a hang', { programs: [hungProgram] }, LIMIT, /^shop hung for 37 s and lost 371 writes\.$/],
+  [
+    'a hang',
+    { programs: [hungProgram] },
+    LIMIT,
+    /^shop hung, was interrupted for 37 s, and lost 371 writes\.$/,
+  ],
   [
     'a limit',
     { programs: [curedProgram] },

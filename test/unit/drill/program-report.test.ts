@@ -27,14 +27,14 @@ const drillOf = (all: readonly ProgramImpact[], changes: Partial<DrillReport> = 
 const unnamed = { ...hungProgram, name: '' };
 
 test.each<[string, ProgramImpact[]]>([
-  ['shop hung for 37 s and lost 371 writes.', [hungProgram]],
-  ['Your ioredis program hung for 37 s and lost 371 writes.', [unnamed]],
+  ['shop hung, was interrupted for 37 s, and lost 371 writes.', [hungProgram]],
+  ['Your ioredis program hung, was interrupted for 37 s, and lost 371 writes.', [unnamed]],
   [
-    'unnamed ioredis program at 172.30.4.1 hung for 37 s and lost 371 writes.',
+    'unnamed ioredis program at 172.30.4.1 hung, was interrupted for 37 s, and lost 371 writes.',
     [unnamed, { ...curedProgram, name: '', host: 'other' }],
   ],
   [
-    'shop hung for 37 s and may have lost up to 3 writes.',
+    'shop hung, was interrupted for 37 s, and may have lost up to 3 writes.',
     [{ ...hungProgram, lostWrites: 0, possiblyLostWrites: 3 }],
   ],
   ['shop was interrupted for 6.4 s and lost 1 write.', [{ ...curedProgram, lostWrites: 1 }]],
@@ -44,7 +44,7 @@ test.each<[string, ProgramImpact[]]>([
     [{ ...curedProgram, lostWrites: undefined }],
   ],
   [
-    'a hung for 37 s and lost 371 writes. 2 more programs failed: b, c.',
+    'a hung, was interrupted for 37 s, and lost 371 writes. 2 more programs failed: b, c.',
     ['a', 'b', 'c'].map((name) => ({ ...hungProgram, name })),
   ],
 ])('the headline is: %s', (headline, all) => {
@@ -162,7 +162,7 @@ test('a Markdown file begins with the limits that were exceeded', () => {
 
 test('in Markdown, the headline is followed by the line to add, and then by the evidence', () => {
   expect(plainDrill('sessions', drillOf([hungProgram])).report).toMatch(
-    /^# sessions\n\nshop hung for 37 s.*failoverDetector: true.*## Your programs.*## Test clients/s,
+    /^# sessions\n\nshop hung, was interrupted for 37 s.*failoverDetector: true.*## Your programs.*## Test clients/s,
   );
 });
 

@@ -9,6 +9,7 @@ import { type ContainerRow, readContainerRow, withSharedNetwork } from './contai
 import { type Engine, request } from './engine';
 import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from './engine-errors';
 import { hasOurLabels, LABEL, ownLabels } from './labels';
+import { requestContainerList } from './list-containers';
 import { isPodman, removeAtOnce } from './podman';
 import { recordFixedAddresses, withFixedAddresses } from './podman-addresses';
 import { withPortHolder } from './port-holders';
@@ -261,7 +262,7 @@ function list(
 ): Promise<ContainerRow[]> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
   const ask = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
-    const listed = await engine.docker.listContainers({ all: true, filters, abortSignal });
+    const listed = await requestContainerList(engine, { filters, abortSignal });
     const rows = await Promise.all(
       listed.map(async (info) => {
         const row = readContainerRow(await withOwnLabels(engine, withFixedAddresses(info, info.Labels)));

@@ -52,6 +52,13 @@ export function isNotFound(error: unknown): boolean {
   return causes(error).some((cause) => statusOf(cause) === 404);
 }
 
+/** Whether Podman failed because a container was removed during the request. That need not be the one that was asked about. */
+export const hasContainerVanished = (error: unknown): boolean =>
+  causes(error).some(
+    (cause) =>
+      statusOf(cause) === 500 && /(?:found|exist) in database: no such container/.test(errorMessage(cause)),
+  );
+
 /** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
 export function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error;

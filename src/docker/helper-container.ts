@@ -11,6 +11,7 @@ import { Demultiplexer } from './demux';
 import { type Engine, request } from './engine';
 import { isAlreadyDone, isNotFound, isRefusal } from './engine-errors';
 import { LABEL } from './labels';
+import { requestContainerList } from './list-containers';
 
 /**
  * Runs a short program from an image in a temporary container without network access.
@@ -196,7 +197,7 @@ export async function holdContainer(
 export async function removeNeverStarted(engine: Engine, volume: string): Promise<void> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
   const made = await request(engine, what, (abortSignal) =>
-    engine.docker.listContainers({ all: true, filters: { label: [LABEL.held] }, abortSignal }),
+    requestContainerList(engine, { filters: { label: [LABEL.held] }, abortSignal }),
   );
   for (const { Id, State, Mounts } of made)
     if (State === 'created' && Mounts.some(({ Name }) => Name === volume)) await removeContainer(engine, Id);

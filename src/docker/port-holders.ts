@@ -2,8 +2,9 @@ import type Dockerode from 'dockerode';
 import { Failure } from '../domain/failure';
 import { type Text, text } from '../domain/text';
 import { type Engine, request } from './engine';
-import { isNotFound } from './engine-errors';
+import { hasContainerVanished, isNotFound } from './engine-errors';
 import { LABEL } from './labels';
+import { requestContainerList } from './list-containers';
 
 /** How many containers to inspect at a time. */
 const TOGETHER = 8;
@@ -22,7 +23,7 @@ const isUp = ({ State }: Dockerode.ContainerInfo): boolean => State === 'running
 export function portHolders(engine: Engine, signal?: AbortSignal): Promise<HeldPort[]> {
   const what = text('The ports in use on "{0}" could not be determined', engine.name);
   const ask = async (abortSignal: AbortSignal): Promise<HeldPort[]> => {
-    const containers = await engine.docker.listContainers({ all: true, abortSignal });
+    const containers = await requestContainerList(engine, { abortSignal });
     const held = containers.flatMap((container) =>
       (container.Ports ?? []).map(({ PublicPort: port }) => ({ port, container })),
     );
@@ -48,7 +49,7 @@ async function wantedPorts(engine: Engine, id: string, abortSignal: AbortSignal)
     return ports.filter((port) => port > 0);
   } catch (error) {
     // The container was removed after it was listed.
-    if (isNotFound(error)) return [];
+    if (isNotFound(error) || hasContainerVanished(error)) return [];
     throw error;
   }
 }

@@ -9,6 +9,7 @@ import { listTopologyContainers, removeContainer, startContainer } from '../../.
 import type { Engine } from '../../../src/docker/engine';
 import { engineFailure, engineTrouble, isConflict, isNotFound } from '../../../src/docker/engine-errors';
 import { watchEvents } from '../../../src/docker/events';
+import { portHolders } from '../../../src/docker/port-holders';
 import { pullImage } from '../../../src/docker/pull-image';
 import { removeVolume } from '../../../src/docker/volumes';
 import { Cancelled, Failure } from '../../../src/domain/failure';
@@ -75,6 +76,19 @@ test.each([
   expect(failure.next && render(failure.next)).toContain(
     trouble === 'noPermission' ? '/run/d.sock' : '"here"',
   );
+});
+
+test('a list is asked for again if Podman fails it because a container was removed meanwhile', async () => {
+  answer = {
+    status: 500,
+    body: '{"message":"no container with ID 72316f found in database: no such container"}',
+  };
+  const lasting = await failureOf(listTopologyContainers(engine));
+  expect(lasting.message).toContain('found in database');
+  server.once('request', () => {
+    answer = { status: 200, body: '[]' };
+  });
+  expect(await portHolders(engine)).toEqual([]);
 });
 
 test('the words of the engine come without wrapping, the status can still be asked', async () => {

@@ -174,7 +174,8 @@ journey(
     const takeFirst = async (row: string): Promise<void> => {
       await quickInput.row(row).and(workbench.page.locator('.focused')).waitFor();
       await picture(`0-${row.replace(' ', '-')}`);
-      await quickInput.accept();
+      // VS Code may have returned the focus to the dashboard when the previous question closed.
+      await quickInput.input.press('Enter');
     };
 
     await dashboard.button('Failure Drill…').click();

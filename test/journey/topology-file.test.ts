@@ -56,7 +56,7 @@ journey(
     await workbench.runCommand('View: Close Editor');
 
     await lens(workbench, 'Stop').click();
-    await seeRow(workbench, name, 'stopped');
+    await seeRow(workbench, name, 'stopped, All 2 nodes are stopped');
     await lens(workbench, 'Start').click();
     await seeRow(workbench, name, 'healthy');
     await lens(workbench, 'Remove').click();

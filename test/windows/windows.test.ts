@@ -45,7 +45,7 @@ async function succeeds(line: string, cwd: string): Promise<string> {
 
 describe('a fresh clone', () => {
   test('npm test installs the dependencies, runs tests, and lists those that Windows cannot run', async () => {
-    const output = await succeeds('npm test -- unit built-in lab/lock export/start-script', clone);
+    const output = await succeeds('npm test -- unit built-in runner/lock export/start-script', clone);
     expect(output).toContain('installing the dependencies');
     expect(output).toMatch(/unit: [1-9]\d* passed, 0 failed/);
     expect(output).toContain('start-script.test.ts: needs Linux or macOS');

@@ -21,7 +21,7 @@ journey('verify, stop all, start all and remove a topology', 'whole', async (me)
   await workbench.chooseFromMenu(rowOf(workbench, name), 'Change', 'Stop Topology (All Nodes)');
   await seeRow(workbench, name, 'stopped, All 6 nodes are stopped');
   await picture('2-all-stopped');
-  await workbench.chooseFromMenu(rowOf(workbench, name), 'Start Topology (All Nodes)');
+  await workbench.chooseFromMenu(rowOf(workbench, name), 'Start Up All Nodes');
   await assertHealthyRows(workbench, name, 6);
 
   const dashboard = await Dashboard.open(workbench, name);

@@ -1,9 +1,8 @@
 import { errorMessage } from '../domain/failure';
-import { type ListedClient, parseClientList } from '../domain/parse/client-list';
+import type { ListedClient } from '../domain/parse/client-list';
 import { mayBeSameProgram } from '../domain/programs/mixed-versions';
 import { type ConnectedProgram, groupByProgram, programKey } from '../domain/programs/program-identity';
-import { isProgram } from '../domain/programs/program-log';
-import { withoutUnnamedNodes } from '../domain/programs/unnamed-nodes';
+import { programsIn } from '../domain/programs/unnamed-nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { deepEqual } from '../domain/util/deep-equal';
 import type { TopologySource } from './topology-source';
@@ -42,8 +41,7 @@ async function programsOn(
 ): Promise<ListedClient[] | undefined> {
   try {
     const connection = await monitor.connectionTo(node.id);
-    const clients = parseClientList(String(await connection.run(['CLIENT', 'LIST'])));
-    return withoutUnnamedNodes(clients, nodes).filter(isProgram);
+    return programsIn(String(await connection.run(['CLIENT', 'LIST'])), nodes);
   } catch (error) {
     // Polling reports a node that does not respond, and a user may lack the permission.
     monitor.log.debug(`programs on ${node.name}: ${errorMessage(error)}`);

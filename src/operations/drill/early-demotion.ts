@@ -2,11 +2,11 @@ import { isAt } from '../../domain/addresses/node-address';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import { errorMessage } from '../../domain/failure';
 import { isBeingDemoted } from '../../domain/health/node-health';
-import { commandCounts, parseClientList } from '../../domain/parse/client-list';
+import { commandCounts } from '../../domain/parse/client-list';
 import { parseInfo } from '../../domain/parse/info';
 import { fieldsOf } from '../../domain/parse/sentinel';
-import { isProgram } from '../../domain/programs/program-log';
 import type { TrafficLog } from '../../domain/programs/traffic-log';
+import { programsIn } from '../../domain/programs/unnamed-nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { sentinelsMaster } from '../../domain/topology';
@@ -64,7 +64,7 @@ export class EarlyDemotion {
     if (!this.#isPossible || !old || !master || !sentinel) return;
     if (!isBeingDemoted(old, topology) || !allFollow(master, sentinels)) return;
     try {
-      if (await this.#mattersToPrograms(old, master)) return;
+      if (await this.#mattersToPrograms(old, master, topology)) return;
       this.#isPossible = false;
       await this.#hurry(sentinel);
     } catch (error) {
@@ -86,11 +86,15 @@ export class EarlyDemotion {
     );
   }
 
-  async #mattersToPrograms(old: NodeSnapshot, master: NodeSnapshot): Promise<boolean> {
+  async #mattersToPrograms(
+    old: NodeSnapshot,
+    master: NodeSnapshot,
+    { nodes }: TopologySnapshot,
+  ): Promise<boolean> {
     const traffic = this.#traffic;
     if (traffic.master !== master.name || [...traffic.connections].some(({ node }) => node === old.name))
       return true;
-    if (parseClientList(String(await this.#run(old, 'CLIENT', 'LIST'))).some(isProgram)) return true;
+    if (programsIn(String(await this.#run(old, 'CLIENT', 'LIST')), nodes).length > 0) return true;
     // These count replicas, so their replies change when the old master becomes one.
     const used = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
     return used.has('wait') || used.has('waitaof');

@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../domain/failure';
-import { type ListedClient, parseClientList } from '../../domain/parse/client-list';
+import type { ListedClient } from '../../domain/parse/client-list';
 import { identityOf } from '../../domain/programs/program-identity';
-import { isProgram } from '../../domain/programs/program-log';
 import type { TrafficLog } from '../../domain/programs/traffic-log';
-import { withoutUnnamedNodes } from '../../domain/programs/unnamed-nodes';
+import { programsIn } from '../../domain/programs/unnamed-nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { dataNodes, observedRole } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
@@ -44,7 +43,7 @@ async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Pro
   try {
     const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
     const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
-    return withoutUnnamedNodes(parseClientList(String(reply)), nodes).filter(isProgram);
+    return programsIn(String(reply), nodes);
   } catch (error) {
     // Such a node cannot be sampled either.
     monitor.log.warn(`the clients of ${name} could not be listed: ${errorMessage(error)}`);

@@ -84,13 +84,6 @@ export class FaultWitness {
       );
   }
 
-  /** The remark for a fault that others may end early, if it no longer shows. */
-  async earlyEnd(): Promise<Text | undefined> {
-    const { endedEarly } = FAULT_KINDS[this.#plan.fault];
-    const victim = this.#nodes.find(({ id }) => id === this.#plan.victim.id);
-    return endedEarly && victim && (await this.#look(victim)) !== true ? endedEarly(victim.name) : undefined;
-  }
-
   close(): void {
     this.#connections.close();
   }

@@ -35,19 +35,28 @@ export async function recordOf(
   return { ...record, [remembers.field]: await remembers.read(victim) };
 }
 
-/** @returns remarks for the user @throws Failure */
+/**
+ * @param onEndedEarly called later, with a remark, if the fault is ended before its time
+ * @returns remarks for the user
+ * @throws Failure
+ */
 export async function beginFault(
   monitor: Provisioner,
   record: DrillRecord,
-  { atMostMs }: DrillPlan,
+  { atMostMs, victim }: DrillPlan,
   operation: OperationContext,
+  onEndedEarly?: (remark: Text) => void,
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
   const restart = async (): Promise<void> => {
     for (const { what } of await restartNodes(monitor, [record.node], operation)) remarks.push(what);
   };
   await FAULT_KINDS[record.fault].begin?.(
-    { ...victimOf(monitor, record, operation), restart },
+    {
+      ...victimOf(monitor, record, operation),
+      restart,
+      endedEarly: (remark) => onEndedEarly?.(remark(victim.name)),
+    },
     record,
     atMostMs,
   );

@@ -198,10 +198,14 @@ async function breakNode(
   const { endsByItself } = FAULT_KINDS[plan.fault];
   let haveMoved = false;
   let earlyEnd: Text | undefined;
+  let isEnding = false;
+  const noteEarlyEnd = (remark: Text): void => {
+    if (!isEnding && plan.rescue.kind === 'failover') earlyEnd = remark;
+  };
   try {
     await work.proveLock?.();
     work.step(begin(plan.victim.name));
-    add(await beginFault(monitor, record, plan, work));
+    add(await beginFault(monitor, record, plan, work, noteEarlyEnd));
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
     const begun = endsByItself === 'atOnce' ? from : performance.now();
     await witness.confirm(work.signal);
@@ -228,10 +232,10 @@ async function breakNode(
       await continueFault(monitor, record, { beforeMs, lastedMs }, work);
       beforeMs = lastedMs;
     }
-    if (plan.rescue.kind === 'failover' && plan.shape === 'sentinel') earlyEnd = await witness.earlyEnd();
   } catch (error) {
     throw explained(begin(plan.victim.name), error);
   } finally {
+    isEnding = true;
     programs.beforeUndoing();
     if (end) work.step(end(plan.victim.name));
     add(

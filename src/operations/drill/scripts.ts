@@ -27,7 +27,12 @@ const BEGUN_MS = 100;
 const KILL_MS = 15_000;
 
 /** Runs a long script on a connection of its own. @throws Failure if the node is gone; ServerError if it is refused */
-export async function startScript(monitor: ServerAccess, { id, name }: Node, forMs: number): Promise<void> {
+export async function startScript(
+  monitor: ServerAccess,
+  { id, name }: Node,
+  forMs: number,
+  onKilled?: () => void,
+): Promise<void> {
   const connection = ownConnection(monitor, { id, name });
   // Opening a connection can take longer than a refusal is waited for.
   await connection.run(['PING']).catch((error: unknown) => {
@@ -37,8 +42,10 @@ export async function startScript(monitor: ServerAccess, { id, name }: Node, for
   const running = connection
     .run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], forMs + KILL_MS)
     .finally(() => connection.close());
-  // How it ends does not matter: it is killed, or its node is.
-  running.catch(() => {});
+  running.catch((error: unknown) => {
+    // A refusal is thrown below, and the loss of the node shows in the drill.
+    if (error instanceof ServerError && error.message.includes('Script killed')) onKilled?.();
+  });
   await Promise.race([running, sleep(BEGUN_MS)]);
 }
 

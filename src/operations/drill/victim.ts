@@ -86,7 +86,7 @@ export function victimOf(
       const connection = await monitor.connectionTo(id);
       for (const setting of settings) await connection.run(['CONFIG', 'SET', ...setting]);
     },
-    startScript: (forMs) => startScript(monitor, { id, name }, forMs),
+    startScript: (forMs, onKilled) => startScript(monitor, { id, name }, forMs, onKilled),
     runScript: (forMs) => runScript(monitor, { id, name }, forMs),
     endScript: () => endScript(monitor, id),
     processLimit: async () => processLimit(await monitor.connect(), container),

@@ -50,3 +50,20 @@ test.for([5000, 2000])(
     expect((await run('kill')).programs).toEqual([]);
   },
 );
+
+test.for(['redis:6.2', 'redis:8.0'])(
+  'on %s, a script that is killed is told from one that runs out',
+  options,
+  async (image) => {
+    const master = headOf(await create('replication', image, { replicas: 0 }));
+    await fixture.run(master, 'CONFIG', 'SET', 'lua-time-limit', '100');
+    let kills = 0;
+    await startScript(fixture.monitor, master, 500, () => kills++);
+    await expect.poll(() => fixture.run(master, 'PING'), { timeout: 10_000 }).toBe('PONG');
+    await sleep(200);
+    expect(kills).toBe(0);
+    await startScript(fixture.monitor, master, 30_000, () => kills++);
+    await endScript(fixture.monitor, master.id);
+    await expect.poll(() => kills).toBe(1);
+  },
+);

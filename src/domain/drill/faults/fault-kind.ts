@@ -15,8 +15,6 @@ export interface FaultKind {
   readonly lesson?: Text;
   /** How the user ends it if the drill cannot, unless the drill's record says that. */
   readonly howToEnd?: Text;
-  /** The report's remark if others may end it before the drill does, and have done so. */
-  readonly endedEarly?: (node: string) => Text;
 
   /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
   readonly stopsServer?: true;
@@ -43,13 +41,20 @@ export interface FaultKind {
   readonly remembers?:
     | { readonly field: 'memory'; read(victim: Victim): Promise<MemorySettings> }
     | { readonly field: 'saving'; read(victim: Victim): Promise<SaveSettings> };
-  begin?(victim: Victim & { restart(): Promise<void> }, before: Remembered, atMostMs: number): Promise<void>;
+  begin?(victim: Victim & Beginning, before: Remembered, atMostMs: number): Promise<void>;
   /** True if the servers show its effect; otherwise what they show instead. */
   shows(probe: Probe): Promise<true | string>;
   /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
   keepUp?(victim: Victim, beforeMs: number, lastedMs: number): Promise<void>;
   /** Also called by another process, and for a fault that has already ended or never fully began. */
   end?(victim: Victim, before: Remembered): Promise<void>;
+}
+
+/** What only the process that begins a fault can do. */
+interface Beginning {
+  restart(): Promise<void>;
+  /** Tells the drill that the fault was ended before its time, with the remark for the report. */
+  endedEarly(remark: (node: string) => Text): void;
 }
 
 export interface FaultWords {
@@ -120,7 +125,7 @@ export interface Victim {
   /** In the order given. */
   configure(...settings: readonly (readonly [directive: string, value: string])[]): Promise<void>;
   /** Resolves when a script that does nothing has begun. */
-  startScript(forMs: number): Promise<void>;
+  startScript(forMs: number, onKilled: () => void): Promise<void>;
   /** Resolves when it has ended. */
   runScript(forMs: number): Promise<void>;
   endScript(): Promise<void>;

@@ -32,7 +32,7 @@ const TITLES = {
   showNodeLogs: text('Show Node Logs'),
   showStatus: text('Open Dashboard'),
   standsAlone: text('Nothing Else under Belongs To…'),
-  startAll: text('Start All Nodes'),
+  startAll: text('Start Up All Nodes'),
   startNode: text('Start Node'),
   unpauseNode: text('Unpause Node'),
   verify: text('Verify'),

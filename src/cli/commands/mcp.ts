@@ -103,6 +103,7 @@ async function serveTools(app: Application, signal: AbortSignal): Promise<void> 
       return call.finally(() => running.delete(call));
     },
   );
+  // An abort, or a broken input, ends the server just as the end of the input does.
   const left = once(process.stdin, 'end', { signal }).catch(() => {});
   await server.connect(new StdioServerTransport());
   await left;

@@ -238,11 +238,16 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
 
 /** Masters with slots and the number of replicas they list, stopped ones included. */
 function replicaCounts(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
+  const ownLines = new Map(membersIn(snapshot).map(({ self }) => [self.id, self]));
+  // An old master that returns follows the new one at once, but its peers hear of that only with its next ping.
+  const masterOf = (peer: ClusterPeer): string | undefined =>
+    peer.masterId ?? (peer.linkConnected ? ownLines.get(peer.id)?.masterId : undefined);
   return listedMasters(snapshot).map((master) => ({
     ...master,
     // A replica that has failed still counts: it is reported as a node that is down.
-    replicas: master.by.view.peers.filter((p) => p.masterId === master.line.id && !p.flags.includes('noaddr'))
-      .length,
+    replicas: master.by.view.peers.filter(
+      (p) => masterOf(p) === master.line.id && !p.flags.includes('noaddr'),
+    ).length,
   }));
 }
 

@@ -85,6 +85,11 @@ const CASES: Case[] = [
     ['bare-master'],
   ],
   [
+    'an old master that has just become a replica, which the others have not heard yet',
+    { peer: (p, by) => (p.id === 'd' && by !== 'd' ? { ...p, flags: ['master'], masterId: undefined } : p) },
+    [],
+  ],
+  [
     'replicas spread unevenly',
     {
       more: [1, 2].map((i) => clusterPeer(`x${i}`, { flags: ['slave'], masterId: 'a', ip: `10.0.1.${i}` })),

@@ -218,12 +218,15 @@ class Return {
     );
     if (isPlain || stopped.length === 0) return;
     let now = await monitor.query(this.topology.id);
-    if (watched.some(({ id }) => id === namedBySentinels(now)?.id)) {
+    const isAwaited = watched.some(({ id }) => id === namedBySentinels(now)?.id);
+    if (isAwaited) {
       await operation.proveLock?.();
       this.hasRecords = true;
       await postponeFailover(monitor, now);
     }
-    if (watched.length > 0) now = await afterFailover(monitor, now.id, operation.signal);
+    // If it was too late, the longer timeout would keep the leader waiting for replicas that do not respond.
+    const resume = isAwaited ? () => releaseHolds(monitor, now.id, operation) : undefined;
+    if (watched.length > 0) now = await afterFailover(monitor, now.id, operation.signal, resume);
     const master = await lastMaster(monitor, now, stops);
     const ids = stopped.map(({ id }) => id);
     if (master) this.#afterStart.push(...(await keepMaster(monitor, now, master, ids, operation)));

@@ -101,7 +101,8 @@ async function release(
     if ((await presentValue(connection, hold)) !== HELD[hold.setting]) return undefined;
     if (hold.masterName !== undefined) {
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
-      if (sentinelsMaster(topology)) await awaitReconnection(monitor, node, hold.masterName);
+      if (sentinelsMaster(topology) && !hasPromoted(node))
+        await awaitReconnection(monitor, node, hold.masterName);
     } else if (!(await mayBePromoted(monitor, topology, node, stop)))
       return { node: node.id, what: staysHeld(node.name, setting) };
     await connection.run(setCommand(hold, hold.value));
@@ -119,6 +120,11 @@ async function release(
     return { node: node.id, what };
   }
 }
+
+/** Until its failover ends, such a sentinel watches the old master, which may never answer. */
+const hasPromoted = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'sentinel' &&
+  (answer.views[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false);
 
 const staysHeld = (replica: string, setting: string): Text =>
   text(

@@ -52,16 +52,22 @@ const doubtingSentinel = (now: TopologySnapshot, master: NodeSnapshot): string |
       view.flags.some((flag) => ['disconnected', 's_down', 'failover_in_progress'].includes(flag)),
   )?.node;
 
-/** The topology, once its sentinels have either chosen a master or stopped trying. @throws Failure, Cancelled */
+/**
+ * The topology, once its sentinels have either chosen a master or stopped trying.
+ * @param onChosen is awaited when they first have a master that responds
+ * @throws Failure, Cancelled
+ */
 export function afterFailover(
   monitor: NodeControl,
   topologyId: string,
   signal: AbortSignal,
+  onChosen?: () => Promise<unknown>,
 ): Promise<TopologySnapshot> {
   let chosenAt: number | undefined;
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     const now = await monitor.query(topologyId);
     const master = sentinelsMaster(now);
+    if (master && chosenAt === undefined) await onChosen?.();
     chosenAt = master && (chosenAt ?? Date.now());
     const isRecent = chosenAt !== undefined && Date.now() - chosenAt < CONNECTED_MS;
     const busy = master ? (isRecent ? doubtingSentinel(now, master) : undefined) : failingOver(now);

@@ -74,8 +74,7 @@ test('masters that took the same epoch while they could not reach each other get
   timeout: 120_000,
 }, async () => {
   const [a, b] = three();
-  const ipB = b.master.container?.ip ?? '';
-  await cut(containerOf(a.master).name, ipB);
+  await bothWays(cut, a.master, b.master);
   try {
     const [seen] = await testbed.watch.expect(testbed.id, ['cut-peers'], 30_000);
     expect([...(seen?.nodes ?? [])].sort()).toEqual([a.master.id, b.master.id].sort());
@@ -84,7 +83,7 @@ test('masters that took the same epoch while they could not reach each other get
     expect(said.length).toBeGreaterThan(0);
     expect(said.every((line) => line.endsWith(': CLUSTER BUMPEPOCH'))).toBe(true);
   } finally {
-    await restoreWire(containerOf(a.master).name, ipB);
+    await bothWays(restoreWire, a.master, b.master);
   }
   await testbed.well();
 });
@@ -94,11 +93,10 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
   tags: ['docker'],
 }, async () => {
   const [a, b, c] = three();
-  const ipB = b.master.container?.ip ?? '';
   const slot = '0';
   const key = keyIn(0);
   await testbed.fixture.run(a.master, 'SET', key, 'kept');
-  await cut(containerOf(a.master).name, ipB);
+  await bothWays(cut, a.master, b.master);
   try {
     await testbed.watch.expect(testbed.id, ['cut-peers'], 30_000);
     await sameEpoch(a.master, b.master);
@@ -121,12 +119,18 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
     await expect(testbed.repairer.repair(testbed.id, repair)).rejects.toThrow(/All nodes know that slots 0/);
     await testbed.watch.expect(testbed.id, ['cut-peers', 'views-differ'], 30_000);
   } finally {
-    await restoreWire(containerOf(a.master).name, ipB);
+    await bothWays(restoreWire, a.master, b.master);
   }
   await testbed.well();
   expect(testbed.ownerOf(0).id).toBe(a.master.id);
   expect(await testbed.fixture.run(a.master, 'GET', key)).toBe('kept');
 });
+
+/** If only one of them were cut off, it would still hear the other's new epoch on a connection that is open. */
+async function bothWays(change: typeof cut, a: NodeSnapshot, b: NodeSnapshot): Promise<void> {
+  await change(containerOf(a).name, containerOf(b).ip ?? '');
+  await change(containerOf(b).name, containerOf(a).ip ?? '');
+}
 
 /** Both take the next epoch before they hear of the other's. One that has the highest of all would take none. */
 async function sameEpoch(a: NodeSnapshot, b: NodeSnapshot): Promise<void> {

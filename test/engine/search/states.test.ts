@@ -39,8 +39,8 @@ test.for(['replication', 'sentinel', 'cluster'] as const)(
 test.each(SEEDS)(
   'round %i from a damaged state loses no acknowledged write',
   async (seed) => {
-    const { problem, course } = await runState(planState(seed), () => {});
-    expect(problem, course.join('\n')).toBeUndefined();
+    const { problem, course, logs } = await runState(planState(seed), () => {});
+    expect(problem, [...course, logs].join('\n')).toBeUndefined();
   },
   600_000,
 );

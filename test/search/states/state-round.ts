@@ -71,7 +71,9 @@ export async function runState(plan: StatePlan, hear: (line: string) => void): P
     result.problem = error instanceof Wrong ? error.message : String((error as Error).stack ?? error);
     say(`WRONG: ${result.problem}`);
     for (const { name } of scene?.servers.all ?? []) {
-      const { stdout, stderr } = await tryRun('docker', ['logs', '--tail', '1000', name], {
+      // The names of sentinels leave out that of the topology.
+      const container = name.startsWith('sentinel-') ? `${created?.spec.name}-${name}` : name;
+      const { stdout, stderr } = await tryRun('docker', ['logs', '--tail', '1000', container], {
         timeoutMs: 30_000,
       });
       result.logs += `\n--- ${name}\n${stdout}${stderr}`;

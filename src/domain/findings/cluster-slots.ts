@@ -236,17 +236,17 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
   return owner ? `slot ${slot}: ${owner.id.slice(0, 8)} ${owner.ip}:${owner.port}` : `slot ${slot}: -`;
 }
 
-/** Masters with slots and the number of replicas they list, stopped ones included. */
+/** Masters with slots and the number of their replicas, stopped ones included. */
 function replicaCounts(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
   const ownLines = new Map(membersIn(snapshot).map(({ self }) => [self.id, self]));
   // An old master that returns follows the new one at once, but its peers hear of that only with its next ping.
-  const masterOf = (peer: ClusterPeer): string | undefined =>
+  const masterIdOf = (peer: ClusterPeer): string | undefined =>
     peer.masterId ?? (peer.linkConnected ? ownLines.get(peer.id)?.masterId : undefined);
   return listedMasters(snapshot).map((master) => ({
     ...master,
     // A replica that has failed still counts: it is reported as a node that is down.
     replicas: master.by.view.peers.filter(
-      (p) => masterOf(p) === master.line.id && !p.flags.includes('noaddr'),
+      (p) => masterIdOf(p) === master.line.id && !p.flags.includes('noaddr'),
     ).length,
   }));
 }

@@ -224,7 +224,7 @@ class Return {
       this.hasRecords = true;
       await postponeFailover(monitor, now);
     }
-    // If it was too late, the longer timeout would keep the leader waiting for replicas that do not respond.
+    // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
     const resume = isAwaited ? () => releaseHolds(monitor, now.id, operation) : undefined;
     if (watched.length > 0) now = await afterFailover(monitor, now.id, operation.signal, resume);
     const master = await lastMaster(monitor, now, stops);

@@ -5,6 +5,7 @@ import { buildBusybox } from './images/not-redis';
 import { releases } from './images/releases';
 import { run, tryRun } from './run';
 import type { Say } from './say';
+import { Unavailable } from './unavailable';
 
 /** The servers that everything is tested with. */
 export const LAB_IMAGES = [
@@ -30,7 +31,7 @@ export async function ensureImages(tags: readonly string[], say: Say): Promise<v
     if (known.length === 0) throw new Error(`${tag}: not on the engine, and not one of the images for tests`);
     if (await pull(tag, say)) continue;
     const release = known.find(({ conda }) => conda === undefined || findProgram('micromamba'));
-    if (!release) throw new Error(`${tag}: can only be pulled, or built with micromamba`);
+    if (!release) throw new Unavailable(`a registry that has ${tag}, or micromamba to build it`);
     if (tag === release.tag) {
       await buildImage(release, say);
     } else {

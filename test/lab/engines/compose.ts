@@ -1,19 +1,10 @@
 import { join } from 'node:path';
-import { cachedFolder } from '../cached-folder';
-import { findProgram } from '../debian';
-import { run, tryRun } from '../run';
-import { Unavailable } from '../unavailable';
+import { condaPackages } from '../conda';
+import { tryRun } from '../run';
 
 /** Debian 12 has only Compose 1. @returns the folder of `docker-compose` @throws Unavailable */
 export async function currentCompose(): Promise<string> {
-  const folder = await cachedFolder('docker-compose', async (partial) => {
-    if (!findProgram('micromamba')) throw new Unavailable('micromamba, to get a current Compose');
-    const wanted = ['--override-channels', '--channel', 'conda-forge', 'docker-compose'];
-    await run('micromamba', ['create', '--yes', '--quiet', '--prefix', join(partial, 'env'), ...wanted], {
-      timeoutMs: 120_000,
-    });
-  });
-  return join(folder, 'env', 'bin');
+  return join(await condaPackages('docker-compose', ['docker-compose']), 'bin');
 }
 
 /** The words that start a current Compose: Docker's own plugin, if it has one. @throws Unavailable */

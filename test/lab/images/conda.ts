@@ -1,6 +1,6 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheDir } from '../paths';
+import { condaPackages } from '../conda';
 import { run } from '../run';
 import type { Rootfs } from './rootfs';
 
@@ -20,10 +20,7 @@ const files = [
  * @returns the full version
  */
 export async function addRedisFromConda(root: Rootfs, version: string): Promise<string> {
-  const prefix = join(cacheDir, 'images', `conda-redis-${version}`);
-  const wanted = ['--channel', 'conda-forge', `redis-server=${version}`];
-  const args = ['create', '--yes', '--quiet', '--prefix', prefix, '--override-channels', ...wanted];
-  await run('micromamba', args, { timeoutMs: 300_000 });
+  const prefix = await condaPackages(`redis-${version}`, [`redis-server=${version}`]);
   for (const [from, to] of files) copyFileSync(join(prefix, from), join(root.dir, to));
   const said = await run(join(prefix, 'bin/redis-server'), ['--version'], { timeoutMs: 10_000 });
   return /v=(\S+)/.exec(said)?.[1] ?? version;

@@ -1,6 +1,7 @@
 // `npm test -- [tier…] [filter…] [options]`: .github/CONTRIBUTING.md lists the options.
 import { mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { isBuiltIn } from '../test/lab/built-in-engine';
 import { chosenImage } from '../test/lab/chosen-image';
 import { canInstallPackages } from '../test/lab/debian';
 import { live } from '../test/lab/lifetime';
@@ -65,6 +66,7 @@ async function runTier(
     ...result,
     tier: tier.name,
     on: tier.on,
+    isWithoutDocker: isBuiltIn(),
     set: context.options.set,
     seconds: start === undefined ? 0 : (performance.now() - start) / 1000,
   };

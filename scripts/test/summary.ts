@@ -5,11 +5,16 @@ export interface Outcome extends TierResult {
   readonly tier: string;
   /** Given if the tier runs on several engines. */
   readonly on?: EngineName | undefined;
+  /** Whether the built-in engine has taken Docker's place. */
+  readonly isWithoutDocker?: boolean;
   readonly set: TestSet;
   readonly seconds: number;
 }
 
-const labelOf = ({ tier, on }: Outcome): string => (on ? `${tier} on ${on}` : tier);
+function labelOf({ tier, on, isWithoutDocker }: Outcome): string {
+  if (on === 'docker' && isWithoutDocker) return `${tier} on built-in, in place of docker`;
+  return on ? `${tier} on ${on}` : tier;
+}
 
 /** Such as "12 passed, 0 failed, 1 not run". */
 export function counts(results: readonly TierResult[]): string {

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { delimiter, dirname } from 'node:path';
 import { bin, installDependencies, project } from './bootstrap/dependencies.mjs';
+import { reportMissing } from './bootstrap/missing.mjs';
 import { nodeForTools } from './bootstrap/node.mjs';
 
 const [script, ...args] = process.argv.slice(2);
@@ -11,6 +12,7 @@ if (!script) {
   process.exit(2);
 }
 
+reportMissing(script, args);
 installDependencies();
 // Builds are plain JavaScript, so that installing the package from git never downloads another Node.
 const [node, ...options] = script.endsWith('.mjs') ? [process.execPath] : [nodeForTools(), '--import', 'tsx'];

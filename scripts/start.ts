@@ -8,8 +8,9 @@ import { buildExtension, extensionVsix } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES, presentImage } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
 import { type Say, timedSay } from '../test/lab/say';
+import { desktopCode } from './bootstrap/programs.mjs';
 import { checkPage } from './start/check';
-import { desktopCode, openDesktop } from './start/desktop';
+import { openDesktop } from './start/desktop';
 import { packOpener, writeOpener } from './start/opener';
 import { startOptions } from './start/options';
 import { makeSample, removeSample, type Sample } from './start/sample';
@@ -46,12 +47,6 @@ live(async (atEnd) => {
   const options = startOptions(process.argv.slice(2));
   const say = timedSay();
   const code = options.check ? undefined : desktopCode();
-  if (!code && process.platform === 'win32')
-    throw new Error(
-      options.check
-        ? '--check uses VS Code in the browser, which needs Linux, macOS or WSL.'
-        : 'VS Code was not found. Install it with "Add to PATH", open a new terminal, and try again.',
-    );
   await buildExtension(say);
   const engine = await findEngine(say);
   if (!options.keep) atEnd(() => engine.stop());

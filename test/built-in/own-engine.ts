@@ -4,7 +4,6 @@ import { buildSync } from 'esbuild';
 import type { TestProject } from 'vitest/node';
 import { builtInSocket, endBuiltInEngine, startBuiltInEngine } from '../../src/docker/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
-import { programOf } from '../lab/engines/program';
 import { ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../lab/images';
 import { withAnyLock } from '../lab/lock';
 import { cacheDir, projectDir } from '../lab/paths';
@@ -54,8 +53,6 @@ async function startCopy(source: string, folder: string, command: readonly strin
 export default async function ownEngine({ config }: TestProject): Promise<() => Promise<void>> {
   const images = [...LAB_IMAGES, ...MOVING_IMAGES];
   const docker = { ...process.env };
-  // Tests and image builds talk to the engine with Docker's command, and no earlier tier needs it.
-  await programOf('docker', ['docker.io']);
   const ready = Promise.withResolvers<void>();
   const over = Promise.withResolvers<void>();
   const running = withAnyLock(FOLDERS, async (name) => {

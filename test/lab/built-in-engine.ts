@@ -1,11 +1,14 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { isPrivileged } from '../../src/built-in-engine/programs';
 import {
   builtInFolder,
   builtInSocket,
   endBuiltInEngine,
   startBuiltInEngine,
 } from '../../src/docker/built-in-engine';
+import { DOCKER_COMMAND } from './debian';
+import { programOf } from './engines/program';
 import { projectDir } from './paths';
 
 /** Runs the built-in engine from its sources. */
@@ -24,6 +27,9 @@ export async function useBuiltInEngine(
   folder = builtInFolder(process.env, homedir()),
   command: readonly string[] = BUILT_IN_COMMAND,
 ): Promise<{ ours: boolean; stop(everything?: boolean): Promise<void> }> {
+  // Tests and image builds talk to the engine with Docker's command.
+  await programOf('docker', [DOCKER_COMMAND]);
+  if (!isPrivileged) await programOf('proot', ['proot']);
   const ours = await startBuiltInEngine(command, folder);
   const before = process.env.DOCKER_HOST;
   process.env.DOCKER_HOST = `unix://${builtInSocket(folder)}`;

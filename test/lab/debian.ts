@@ -1,19 +1,19 @@
-import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { canInstallPackages, findProgram } from '../../scripts/bootstrap/programs.mjs';
 import { withLock } from './lock';
 import { run } from './run';
 import type { Say } from './say';
 import { Unavailable } from './unavailable';
 
-/** Whether packages can be installed: on Debian or a relative with apt, and as root. */
-export function canInstallPackages(): boolean {
-  return process.getuid?.() === 0 && findProgram('apt-get') !== undefined;
-}
+export { canInstallPackages, findProgram };
+
+/** Debian 13 has the `docker` command in a package of its own. */
+export const DOCKER_COMMAND = 'docker-cli | docker.io';
 
 let listsAreFresh = false;
 
 /**
  * Installs Debian packages without recommended ones. Runs `apt-get update` at most once per process.
+ * @param packages names, or alternatives such as `a | b`
  * @throws Unavailable where packages cannot be installed
  */
 export async function installPackages(packages: readonly string[], say: Say): Promise<void> {
@@ -27,25 +27,9 @@ export async function installPackages(packages: readonly string[], say: Say): Pr
       await run('apt-get', ['update', '-qq'], { timeoutMs: 180_000, env });
       listsAreFresh = true;
     }
-    await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages], {
+    await run('apt-get', ['satisfy', '-y', '-qq', '--no-install-recommends', ...packages], {
       timeoutMs: 600_000,
       env,
     });
   });
-}
-
-/** The path of a program on the PATH or in the system's own folders; undefined if there is none. */
-export function findProgram(name: string): string | undefined {
-  const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/local/sbin', '/usr/sbin', '/sbin'];
-  // On Windows, `code` and `npm` are shell scripts for Git Bash; the programs are the .cmd files beside them.
-  const names = process.platform === 'win32' ? [`${name}.exe`, `${name}.cmd`] : [name];
-  for (const file of folders.filter(Boolean).flatMap((folder) => names.map((one) => join(folder, one)))) {
-    try {
-      accessSync(file, constants.X_OK);
-      return file;
-    } catch {
-      // Not in this folder.
-    }
-  }
-  return undefined;
 }

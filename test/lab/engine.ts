@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isBuiltIn, useBuiltInEngine } from './built-in-engine';
-import { canInstallPackages, findProgram, installPackages } from './debian';
+import { canInstallPackages, DOCKER_COMMAND, findProgram, installPackages } from './debian';
 import { type Daemon, startDaemon } from './dockerd';
 import { guardEngine } from './engine-guard';
 import { tryRun } from './run';
@@ -22,6 +22,8 @@ export interface Engine {
  */
 export async function findEngine(say: Say): Promise<Engine> {
   if (isBuiltIn()) return builtIn(say);
+  // An engine may run without the command, as when a container is given its host's socket.
+  if (!findProgram('docker') && canInstallPackages()) await installPackages([DOCKER_COMMAND], say);
   const found = await askEngine();
   if ('version' in found) return notOurs(found.version, say);
   if (await isSomewhereElse())
@@ -83,12 +85,8 @@ function mayMount(): boolean {
   return ((BigInt(`0x${effective}`) >> 21n) & 1n) === 1n;
 }
 
-/**
- * Uses the built-in engine, which needs no such capability. Tests and image builds still talk to it with Docker's
- * `docker` command.
- */
+/** Uses the built-in engine, which needs no such capability. */
 async function builtIn(say: Say): Promise<Engine> {
-  if (!findProgram('docker')) await installPackages(['docker.io'], say);
   const { ours, stop } = await useBuiltInEngine();
   process.env.LAB_ENGINE = 'built-in';
   say('the built-in engine is running');

@@ -1,5 +1,5 @@
 import { type Browser, chromium } from 'playwright-core';
-import { chromiumPath } from './chromium';
+import { chromiumPath } from '../../../scripts/bootstrap/programs.mjs';
 
 /** No sandbox: Chromium cannot create one as root or in containers, and we open only our own pages. */
 const flags = [

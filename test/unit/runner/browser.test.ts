@@ -1,6 +1,6 @@
 import { normalize } from 'node:path';
 import { expect, test } from 'vitest';
-import { browserApplications } from '../../lab/editor/chromium';
+import { browserApplications } from '../../../scripts/bootstrap/programs.mjs';
 
 test.each([
   ['darwin', '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'],

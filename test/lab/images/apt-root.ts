@@ -38,7 +38,7 @@ export async function aptRoot(suite: Release['suite']): Promise<AptRoot> {
     mkdirSync(join(root, folder), { recursive: true });
   }
   writeFileSync(join(root, 'status'), '');
-  const list = await sources(suite);
+  const list = await aptSources(suite);
   writeFileSync(join(root, 'etc/sources.list'), list);
   writeFileSync(join(root, 'etc/preferences.d/servers'), preferences);
   const architecture = (await run('dpkg', ['--print-architecture'], { timeoutMs: 10_000 })).trim();
@@ -65,7 +65,8 @@ const isDebian = (uri: string): boolean => /\/debian\/?$/.test(uri);
 
 export const hasDebianMirror = async (): Promise<boolean> => (await mirrors()).some(isDebian);
 
-async function sources(suite: Release['suite']): Promise<string> {
+/** The lines of a sources.list for a suite. */
+export async function aptSources(suite: Release['suite']): Promise<string> {
   const uris = await mirrors();
   const main = uris.find(isDebian) ?? DEBIAN;
   const security = uris.find((uri) => /\/debian-security\/?$/.test(uri)) ?? main.replace(/\/?$/, '-security');

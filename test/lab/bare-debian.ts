@@ -76,6 +76,8 @@ export class BareDebian {
       ...['sh', join(projectDir, 'test', 'lab', 'enter-root.sh'), this.#root],
       ...USERS[user],
       ...['env', '-i', `--chdir=${HOME}/my clone`, `HOME=${HOME}`, `NODE_EXTRA_CA_CERTS=${CERTIFICATES}`],
+      // This Node would look for that file where it was installed on this machine.
+      'OPENSSL_CONF=/opt/node/ssl/openssl.cnf',
       ...['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', 'sh', '-c', line],
     ];
     return tryRun(program, args, { timeoutMs: 30 * 60_000 });

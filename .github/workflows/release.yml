@@ -53,22 +53,27 @@ jobs:
     needs: attach
     runs-on: ubuntu-latest
     timeout-minutes: 10
+    permissions:
+      id-token: write
     steps:
       - uses: actions/download-artifact@v4
         with:
           name: release
       - uses: actions/setup-node@v5
         with:
+          # Trusted publishing needs npm 11.5.1 or later, which the latest Node 24 includes.
           node-version: 24
+          check-latest: true
+          package-manager-cache: false
           registry-url: https://registry.npmjs.org
       - name: Publish the npm package
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          TRUSTED: ${{ vars.NPM_TRUSTED_PUBLISHING }}
         run: |
-          if [ -n "$NODE_AUTH_TOKEN" ]; then
+          if [ "$TRUSTED" = true ]; then
             npm publish ./*.tgz
           else
-            echo "::notice::Dry run: the secret NPM_TOKEN is not set."
+            echo "::notice::Dry run: the variable NPM_TRUSTED_PUBLISHING is not true."
             npm publish ./*.tgz --dry-run
           fi
 

@@ -9,10 +9,12 @@ import type * as Api110 from './api-of-1.1.0';
 import type * as Api120 from './api-of-1.2.0';
 import type * as Api130 from './api-of-1.3.0';
 import type * as Api140 from './api-of-1.4.0';
+import type * as Api150 from './api-of-1.5.0';
 import type * as Library110 from './library-of-1.1.0';
 import type * as Library120 from './library-of-1.2.0';
 import type * as Library130 from './library-of-1.3.0';
 import type * as Library140 from './library-of-1.4.0';
+import type * as Library150 from './library-of-1.5.0';
 import { type Manifest, surfaceOf } from './surface';
 
 const current = surfaceOf(readJson<Manifest>('package.json'), await createProgram(), ALL_RULES);
@@ -27,11 +29,14 @@ function changedBy(version: string, before: readonly string[]): string[] {
   return [...before.filter((line) => !changes.includes(`- ${line}`)), ...added];
 }
 
+const of140 = changedBy('1.4.0', linesOf('surface-of-1.3.0'));
+
 describe.each([
   ['1.1.0', linesOf('surface-of-1.1.0')],
   ['1.2.0', linesOf('surface-of-1.2.0')],
   ['1.3.0', linesOf('surface-of-1.3.0')],
-  ['1.4.0', changedBy('1.4.0', linesOf('surface-of-1.3.0'))],
+  ['1.4.0', of140],
+  ['1.5.0', changedBy('1.5.0', of140)],
 ])('since %s', (version, released) => {
   test('every released command, setting, task, tool, flag and finding still exists', () => {
     expect(released.filter((line) => !isRequirement(line) && !current.includes(line))).toEqual([]);
@@ -62,11 +67,14 @@ expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api110.TopologyLabApi
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api120.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api130.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api140.TopologyLabApi>>();
+expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api150.TopologyLabApi>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library110.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library120.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library130.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library140.TestTopology>>();
+expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library150.TestTopology>>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library110.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library120.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library130.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library140.startTopology>();
+expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library150.startTopology>();

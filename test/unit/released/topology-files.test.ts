@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { readTopologyFile } from '../../../src/domain/topology-file/topology-file';
 import saved from './topology-files-of-1.4.0.json';
 
-// 1.4.0 wrote these files, and read them as these specs. Never record them again.
+// 1.4.0 and 1.5.0 both wrote exactly these files, and read them as these specs. Never record them again.
 test.each(saved)(
-  'a $spec.shape file with auth $spec.auth that 1.4.0 saved means the same',
+  'a $spec.shape file with auth $spec.auth that 1.4.0 or 1.5.0 saved means the same',
   ({ file, spec }) => {
     expect(readTopologyFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
   },

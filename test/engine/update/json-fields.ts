@@ -1,7 +1,15 @@
-/** The path and type of every value in a command's JSON. */
-export function jsonFields(value: unknown, path = ''): string[] {
+/** Every array and every plain value in a command's JSON, with its path. */
+function entries(value: unknown, path = ''): [string, unknown][] {
   if (Array.isArray(value))
-    return [...new Set([`${path}[]`, ...value.flatMap((item) => jsonFields(item, `${path}[]`))])];
-  if (typeof value !== 'object' || value === null) return [`${path}:${typeof value}`];
-  return Object.entries(value).flatMap(([name, inner]) => jsonFields(inner, `${path}.${name}`));
+    return [[`${path}[]`, value], ...value.flatMap((item) => entries(item, `${path}[]`))];
+  if (typeof value !== 'object' || value === null) return [[path, value]];
+  return Object.entries(value).flatMap(([name, inner]) => entries(inner, `${path}.${name}`));
 }
+
+/** As `path:type`; for an array, its path alone. */
+export const jsonFields = (json: unknown): string[] =>
+  entries(json).map(([path, value]) => (Array.isArray(value) ? path : `${path}:${typeof value}`));
+
+/** As `path=value`. */
+export const jsonValues = (json: unknown): string[] =>
+  entries(json).flatMap(([path, value]) => (Array.isArray(value) ? [] : `${path}=${value}`));

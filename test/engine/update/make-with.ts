@@ -17,6 +17,7 @@ const COMMITS = {
   '1.2.0': 'e6aad97b',
   '1.3.0': 'e87cf217',
   '1.4.0': '981da7d4',
+  '1.5.0': 'b9a942b3',
 };
 
 export type Release = keyof typeof COMMITS;
@@ -52,6 +53,11 @@ export interface Wanted {
   readonly drills?: boolean;
   /** Whether the process dies while it restores the backup of the first topology. */
   readonly interruptsRestore?: boolean;
+  /** One operation on an existing topology or container. Since 1.5.0. */
+  readonly act?:
+    | readonly ['backUp', topology: string]
+    | readonly ['stop' | 'dieInRestart', topology: string, nodeId: string]
+    | readonly ['dieInRecreation', containerId: string];
 }
 
 /** Has the released code itself create the topologies. */

@@ -1,26 +1,21 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, onTestFinished } from 'vitest';
+import { afterAll, onTestFinished } from 'vitest';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { projectDir } from '../../lab/paths';
-import { jsonFields } from './json-fields';
+import { expectAsRecorded, type Line } from './recorded-line';
 import for110 from './script-for-1.1.0.json';
 import for110WithReplicas from './script-for-1.1.0-with-replicas.json';
 import for120 from './script-for-1.2.0.json';
 import for130 from './script-for-1.3.0.json';
 import for140 from './script-for-1.4.0.json';
+import for150 from './script-for-1.5.0.json';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
-
-interface Line {
-  readonly line: string;
-  readonly code?: number;
-  readonly fields?: string;
-}
 
 // The exit codes and fields were recorded from each release. Never record them again. A line without them only sets
 // something up.
@@ -30,7 +25,8 @@ testRows<[string, readonly Line[]]>([
   forRelease(['1.2.0', for120]),
   forRelease(['1.3.0', for130]),
   forRelease(['1.4.0', for140]),
-  ['1.4.0, in brief,', for140.filter(({ brief }) => brief)],
+  forRelease(['1.5.0', for150]),
+  ['1.5.0, in brief,', for150.filter(({ brief }) => brief)],
 ])(
   'a script for %s gets the same exit codes, and all JSON fields',
   async (_, script) => {
@@ -41,22 +37,13 @@ testRows<[string, readonly Line[]]>([
       // `export` writes to a folder of the topology's name.
       for (const path of [folder, join(projectDir, name)]) rmSync(path, { recursive: true, force: true });
     });
-    for (const { line, code = 0, fields } of script) {
-      const args = line
+    for (const recorded of script) {
+      const args = recorded.line
         .replaceAll('NAME', name)
         .replace(/PORT(\d)/g, (_, n) => `${firstPort + Number(n)}`)
         .split(' ')
         .map((word) => word.replace('FOLDER', folder));
-      const ended = await cli('--json', ...args);
-      expect(ended.code, `${line}: ${ended.stdout}${ended.stderr}`).toBe(code);
-      if (!fields) continue;
-      const present = jsonFields(JSON.parse(ended.stdout));
-      expect
-        .soft(
-          fields.split(' ').filter((field) => !present.includes(field)),
-          line,
-        )
-        .toEqual([]);
+      expectAsRecorded(await cli('--json', ...args), recorded);
     }
   },
   480_000,

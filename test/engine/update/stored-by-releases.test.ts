@@ -7,12 +7,17 @@ import { doExerciseStep } from '../../../src/app/exercise/exercise';
 import { readTopology } from '../../../src/app/topologies';
 import { startTopology } from '../../../src/cli/library';
 import { listBackups } from '../../../src/docker/volumes';
+import { sentinelViews } from '../../../src/domain/health/node-health';
+import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import type { Shape, Spec } from '../../../src/domain/spec';
 import { containerOf } from '../../../src/domain/topology';
 import { transcriptOf } from '../../../src/monitor/transcript';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { ByHand } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
-import { Fixture, work } from '../../fixtures/fixture';
-import { describeRows, forRelease } from '../../fixtures/variants';
+import { Fixture, node, work } from '../../fixtures/fixture';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { describeRows, forRelease, testRows } from '../../fixtures/variants';
 import { makeWith, type Release, type Wanted } from './make-with';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -31,8 +36,8 @@ function removeLater(name: string): void {
   }, 60_000);
 }
 
-async function newSpec() {
-  const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
+async function newSpec(shape: Shape = 'replication', changes: Partial<Spec> = { replicas: 0 }) {
+  const spec = await fixture.spec(shape, 'redis:8.0', changes);
   removeLater(spec.name);
   return spec;
 }
@@ -49,7 +54,7 @@ const partsOf = (name: string): string[] =>
       .filter(Boolean),
   );
 
-describeRows<[Release]>([forRelease(['1.3.0']), ['1.4.0']])('of %s', (release) => {
+describeRows<[Release]>([forRelease(['1.3.0']), forRelease(['1.4.0']), ['1.5.0']])('of %s', (release) => {
   const make = (wanted: Wanted) => makeWith(release, wanted);
 
   test('an exercise goes on at the same step, and keeps its transcript', { tags: ['release'] }, async () => {
@@ -142,5 +147,122 @@ describeRows<[Release]>([forRelease(['1.3.0']), ['1.4.0']])('of %s', (release) =
     await expect
       .poll(() => app.timeline.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
       .toEqual(reports);
+  });
+});
+
+const findingsOf = async (name: string): Promise<string[]> =>
+  JSON.parse((await cli('status', name, '--json')).stdout).findings.map(({ kind }: { kind: string }) => kind);
+
+const settingOf = async (at: NodeSnapshot, name: string) =>
+  ((await fixture.run(at, 'CONFIG', 'GET', name)) as string[])[1];
+
+describeRows<[Release]>([['1.5.0']])('after an operation of %s', (release) => {
+  const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
+
+  async function make(shape: Shape, changes: Partial<Spec>) {
+    const spec = await newSpec(shape, changes);
+    await makeWith(release, { specs: [spec] });
+    return readTopology(app, spec.name);
+  }
+
+  async function withReplica(shape: Shape) {
+    const topology = await make(shape, shape === 'cluster' ? {} : { replicas: 1 });
+    const replica = node(topology, (one) => one === replicasOf(topology)[0]);
+    return { name: topology.name, master: headOf(topology), replica };
+  }
+
+  const getsLastWrite = (replica: NodeSnapshot, keys: unknown) =>
+    expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String), { timeout: 40_000 }).toBe(keys);
+
+  testRows<[Shape, string, string]>([
+    ['sentinel', 'replica-priority', '7'],
+    forRelease(['cluster', 'cluster-replica-no-failover', 'no']),
+  ])(
+    'a held replica (%s) is reported, and gets its %s back when the master starts',
+    async (shape, setting, value) => {
+      const { name, master, replica } = await withReplica(shape);
+      await fixture.run(replica, 'CONFIG', 'SET', setting, value, 'masterauth', 'wrong');
+      await fixture.run(replica, 'CLIENT', 'KILL', 'TYPE', 'master');
+      await fixture.run(master, 'SET', '{b}last', 'write');
+      const keys = await fixture.run(master, 'DBSIZE');
+      await act('stop', name, master.id);
+      await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', '');
+      expect(await settingOf(replica, setting)).not.toBe(value);
+      expect(await findingsOf(name)).toContain('held-back');
+      await succeed('start', name, '--wait');
+      await getsLastWrite(replica, keys);
+      expect(await settingOf(replica, setting)).toBe(value);
+    },
+  );
+
+  test('a replica that starts without the last write of its stopped master is held back', {
+    tags: ['release'],
+  }, async () => {
+    const { name, master, replica } = await withReplica('sentinel');
+    await act('stop', name, replica.id);
+    await fixture.run(master, 'SET', 'last', 'write');
+    const keys = await fixture.run(master, 'DBSIZE');
+    await act('stop', name, master.id);
+    await succeed('start', name, replica.name);
+    expect(await findingsOf(name)).toContain('held-back');
+    await succeed('start', name, '--wait');
+    await readTopology(app, name);
+    await getsLastWrite(replica, keys);
+    expect(await settingOf(replica, 'replica-priority')).toBe('100');
+  });
+
+  test('sentinels get back the timeout that an interrupted restart has raised', {
+    tags: ['release'],
+  }, async () => {
+    const { name, master } = await withReplica('sentinel');
+    const timeouts = async () =>
+      sentinelViews(await readTopology(app, name)).map(({ view }) => view.downAfterMs);
+    const before = await timeouts();
+    await act('dieInRestart', name, master.id);
+    expect(await timeouts()).toEqual([120_001, 120_001, 120_001]);
+    await succeed('start', name, '--wait');
+    expect(await timeouts()).toEqual(before);
+  });
+
+  test('the backup of a key on both ends of an open slot restores the value that clients saw', {
+    tags: ['release'],
+  }, async () => {
+    const topology = await make('cluster', { replicasPerMaster: 0 });
+    const { name } = topology;
+    const [owner, other] = [headOf(topology), node(topology, (one) => one === topology.nodes.at(-1))];
+    const slot = String(await fixture.run(owner, 'CLUSTER', 'KEYSLOT', 'b'));
+    await fixture.run(
+      other,
+      'CLUSTER',
+      'SETSLOT',
+      slot,
+      'IMPORTING',
+      String(await fixture.run(owner, 'CLUSTER', 'MYID')),
+    );
+    await (await fixture.monitor.connectionTo(other.id)).batch([['ASKING'], ['SET', 'b', 'hidden']]);
+    expect(await fixture.run(other, 'CLUSTER', 'GETKEYSINSLOT', slot, '1')).toEqual(['b']);
+    await succeed('remove-backup', name);
+    await act('backUp', name);
+    for (const one of [owner, other]) await fixture.run(one, 'FLUSHALL');
+    await fixture.run(other, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
+    await succeed('restore', name, name, '--yes');
+    expect(await fixture.run(owner, 'GET', 'b')).toBe('value of b');
+  });
+
+  test('the empty container of an interrupted repair is reported, and the old one keeps its data', {
+    tags: ['release', 'docker'],
+  }, async () => {
+    const hand = new ByHand();
+    onTestFinished(() => hand.dispose(), 60_000);
+    const id = await hand.run('a', 'redis:8.0', 'redis-server', '--appendonly', 'yes');
+    await hand.discover();
+    await hand.cli('a', 'SET', 'b', 'kept');
+    const { name } = hand.of('a');
+    await act('dieInRecreation', id);
+    await hand.docker('start', id);
+    expect(await findingsOf(name)).toContain('set-aside');
+    await succeed('repair', name, '--yes');
+    expect(await hand.docker('ps', '-aq', '--no-trunc', '--filter', `name=${hand.prefix}`)).toBe(id);
+    expect(await hand.cli('a', 'GET', 'b')).toBe('kept');
   });
 });

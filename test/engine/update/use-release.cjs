@@ -3,7 +3,9 @@ const { writeSync } = require('node:fs');
 const { homedir } = require('node:os');
 const { resolve } = require('node:path');
 
-const load = (path) => require(resolve('src', path));
+/** Where the release has the modules that earlier ones had elsewhere. */
+let moved = {};
+const load = (path) => require(resolve('src', moved[path] ?? path));
 const operation = { signal: new AbortController().signal, step() {} };
 
 const RELEASES = {
@@ -105,11 +107,48 @@ const RELEASES = {
     };
   },
   '1.4.0': () => RELEASES['1.3.0'](),
+  '1.5.0'() {
+    moved = {
+      'app/backup': 'app/backup/backup',
+      'app/create': 'app/create/create',
+      'app/exercise': 'app/exercise/exercise',
+    };
+    const app = RELEASES['1.4.0']();
+    const { stopNodes, restartNodes } = load('operations/lifecycle');
+    const read = (name) => load('app/topologies').readTopology(app, name);
+    const acts = {
+      backUp: async (name) => app.backUp(await read(name)),
+      async stop(name, nodeId) {
+        await read(name);
+        await stopNodes(app.monitor, [nodeId], operation);
+      },
+      /** Calls `exit` when the node has stopped. */
+      async dieInRestart(name, nodeId, exit) {
+        await read(name);
+        const step = ({ key }) => key === 'Starting {0}' && exit();
+        await restartNodes(app.monitor, [nodeId], { ...operation, step });
+        throw new Error('the restart was not interrupted');
+      },
+      /** Calls `exit` when the new container is about to get the data. */
+      async dieInRecreation(containerId, exit) {
+        const { replaceContainer } = load('docker/replace-container');
+        await replaceContainer(
+          await app.monitor.connect(),
+          containerId,
+          {},
+          () => {},
+          exit,
+          operation.signal,
+        );
+      },
+    };
+    return { ...app, acts };
+  },
 };
 
 async function main(
   version,
-  { specs, changes, exerciseSpec, offers = [], abandons, drills, interruptsRestore },
+  { specs, changes, exerciseSpec, offers = [], abandons, drills, interruptsRestore, act },
 ) {
   const release = RELEASES[version]();
   const { monitor, timeline, stored, create, change, exercise, backUp, close } = release;
@@ -135,11 +174,12 @@ async function main(
   for (const offer of offers) offered.push(await release.offer(offer));
   const abandoned = abandons && (await load('cli/library').startTopology(abandons)).name;
   const result = () => JSON.stringify({ topologies, stored, progress, transcript, offered, abandoned });
-  if (interruptsRestore)
-    await release.beginRestore(specs[0].name, () => {
-      writeSync(process.stdout.fd, result());
-      process.exit();
-    });
+  const exit = () => {
+    writeSync(process.stdout.fd, result());
+    process.exit();
+  };
+  if (interruptsRestore) await release.beginRestore(specs[0].name, exit);
+  if (act) await release.acts[act[0]](...act.slice(1), exit);
   await close();
   process.stdout.write(result(), () => process.exit());
 }

@@ -151,20 +151,17 @@ test('a socket that does not exist is an engine that does not run', async () => 
 });
 
 test('DOCKER_HOST and its companions do not leak into an engine', async () => {
-  const saved = { ...process.env };
-  Object.assign(process.env, {
-    DOCKER_HOST: 'tcp://1.2.3.4:9',
-    DOCKER_CERT_PATH: '/nowhere',
-    DOCKER_TLS_VERIFY: '1',
-  });
+  vi.stubEnv('DOCKER_HOST', 'tcp://127.0.0.1:9');
+  vi.stubEnv('DOCKER_CERT_PATH', '/nowhere');
+  vi.stubEnv('DOCKER_TLS_VERIFY', '1');
   try {
     answer = { status: 200, body: '{"Version":"1","ApiVersion":"2","Os":"linux"}' };
     const again = connectEngine(engine.endpoint);
     expect(await pingEngine(again)).toEqual({ version: '1', apiVersion: '2', os: 'linux' });
-    expect(process.env.DOCKER_HOST).toBe('tcp://1.2.3.4:9');
+    expect(process.env.DOCKER_HOST).toBe('tcp://127.0.0.1:9');
     again.dispose();
   } finally {
-    process.env = saved;
+    vi.unstubAllEnvs();
   }
 });
 

@@ -51,6 +51,8 @@ export async function findEngine(say: Say): Promise<Engine> {
   }
   const missing = [
     ...(findProgram('dockerd') ? [] : ['docker.io']),
+    // For `docker top`.
+    ...(findProgram('ps') ? [] : ['procps']),
     ...(findProgram('iptables') ? [] : ['iptables']),
   ];
   if (missing.length > 0) await installPackages(missing, say);

@@ -57,7 +57,8 @@ test('a fixed address stays through a restart, and is known while the container 
   await engine.docker.getContainer(id).restart({ t: 0 });
   expect(await facts()).toMatchObject({ ip, state: 'running' });
   await stopContainer(engine, id, { timeoutSeconds: 0 });
-  expect(await facts()).toMatchObject({ ip, state: 'exited' });
+  // Docker lists a container as running for a moment after it has exited.
+  await expect.poll(facts).toMatchObject({ ip, state: 'exited' });
   await expect(removeNetwork(engine, network.id)).resolves.toBeUndefined();
 });
 

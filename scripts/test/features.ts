@@ -9,7 +9,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['apply|update-file', 'apply/ cli/apply cli/dry-run', 'apply update-file'],
   ['backup|restore|seed|rdb', 'backup/ cli/seed data-safety/standing-still', 'saved-data'],
   ['cluster-check|recorder|run-check|monitor-parser|forwarder', 'cluster-check/', 'cluster-check'],
-  ['compose|next-start|file-outcome|fix-files', 'compose/', 'compose main-button'],
+  ['compose|next-start|file-outcome|fix-files', 'compose/ update/compose', 'compose main-button'],
   ['config|server-settings|modules', 'modules/ apply/ no-harm/'],
   ['connection-code|endpoints', 'connection-code/ tls/connection-code programs/copied-code', 'connect'],
   ['console', 'console/', 'console pasted-cluster'],
@@ -84,7 +84,10 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
 /** Files outside the source that have tests of their own. */
 const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^webview-ui\//, ['test/page/']],
-  [/^(src|test\/lab)\/.*\b(kubernetes|pods|addresse[sd]|sources|repair-commands)\b/, ['test/kubernetes/']],
+  [
+    /^(src|test\/lab)\/.*\b(kubernetes|pods|addresse[sd]|sources|repair-commands)\b/,
+    ['test/kubernetes/', 'test/engine/update/kubernetes'],
+  ],
   [/^src\/time-limits\.ts$/, pathsOf('lock/ cli/busy-machine create/engine-away create/routes')],
   // Nearly all tests use these, so a few folders that use most of them stand for the rest.
   [/^test\/fixtures\/(?!offline\/)/, pathsOf('create/ data-safety/ repair/ backup/')],

@@ -73,7 +73,7 @@ async function unpack(
   folder: string,
   { version, integrity }: (typeof PACKAGES)[EditorVersion],
 ): Promise<void> {
-  const args = ['pack', '--silent', '--pack-destination', folder, `code-server@${version}`];
+  const args = ['pack', '--loglevel=error', '--pack-destination', folder, `code-server@${version}`];
   const name = (await run('npm', args, { timeoutMs: 300_000, cwd: folder })).trim().split('\n').at(-1) ?? '';
   const file = join(folder, name);
   const found = `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { snapshotPosition } from '../../../src/operations/failover/newest-snapshot';
+import { snapshotPosition } from '../../../src/domain/newest-copy/copies';
 
 const HISTORY = 'a'.repeat(40);
 
@@ -18,7 +18,7 @@ test.each([
   [[0xc2, 0x40, 0x42, 0x0f, 0x00], 1_000_000],
   [[10, ...Buffer.from('5000000000')], 5_000_000_000],
 ])('the position in a snapshot is read however it is encoded (%j)', (encoded, offset) => {
-  expect(snapshotPosition(snapshot(...encoded))).toEqual({ history: HISTORY, offset });
+  expect(snapshotPosition(snapshot(...encoded))).toEqual({ replicationId: HISTORY, offset });
 });
 
 test('a snapshot of a server without replicas has no position', () => {

@@ -1,0 +1,23 @@
+import { CopyOrder } from './copy-order';
+import type { Action, Decision } from './decision';
+import { planStart } from './plan-start';
+import { planRestart, planStop } from './plan-stop';
+import type { Shard } from './shard';
+
+/**
+ * Decides how nodes of a shard are stopped, started or restarted, by one rule: the last newest copy of the data is neither
+ * dropped nor overwritten by an older one. A copy that cannot be compared is backed up first.
+ *
+ * If it returns a question, add the answer to the shard, and call it again. test/fixtures/shard-model checks it in every
+ * state of a small shard.
+ */
+export function decide(shard: Shard, action: Action): Decision {
+  const order = new CopyOrder(shard);
+  const plan =
+    action.kind === 'stop'
+      ? planStop(shard, action, order)
+      : action.kind === 'start'
+        ? planStart(shard, action, order)
+        : planRestart(shard, action, order);
+  return order.question ? { question: order.question } : plan;
+}

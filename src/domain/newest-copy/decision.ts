@@ -1,0 +1,80 @@
+/** What is asked of a shard, and what is decided. Nodes are given by id. */
+
+import type { Question } from './shard';
+
+export interface Stop {
+  readonly kind: 'stop';
+  readonly nodes: readonly string[];
+  readonly acceptsLoss: boolean;
+  /** The nodes are started again at once. */
+  readonly comesBack?: boolean;
+  /** Leaves out the holds for a master that saves its data, which are decided once its writes are paused. */
+  readonly isPreview?: boolean;
+}
+
+export interface Start {
+  readonly kind: 'start';
+  /** Stopped nodes, or paused ones. */
+  readonly nodes: readonly string[];
+  readonly acceptsLoss: boolean;
+  /** The second half of a restart, which is never refused. */
+  readonly comesBack?: boolean;
+  /** Sentinels or other masters start too. */
+  readonly startsVoters?: boolean;
+}
+
+/** Nodes are restarted one after another. */
+export interface Restart {
+  readonly kind: 'restart';
+  readonly node: string;
+  readonly acceptsLoss: boolean;
+}
+
+export type Action = Stop | Start | Restart;
+
+/** What to do besides stopping or starting the nodes, in the order in which it is done. */
+export type Step =
+  /** Its copy is about to go, and nothing shows that `other` has all of it. */
+  | { readonly kind: 'backUp'; readonly node: string; readonly other: string }
+  /** Remember that the user has agreed to lose what only this stopped node has. */
+  | { readonly kind: 'giveUp'; readonly node: string }
+  /** Keep a replica from being elected. */
+  | { readonly kind: 'hold'; readonly node: string }
+  /** Note that a replica has all that the stopping master has. */
+  | { readonly kind: 'trust'; readonly node: string }
+  | { readonly kind: 'startFirst'; readonly node: string }
+  /** Its configuration is from before it became master. */
+  | { readonly kind: 'keepMaster'; readonly node: string }
+  /** Make it master in place of `other`, which has less. */
+  | { readonly kind: 'promote'; readonly node: string; readonly other: string }
+  /** It would start as a master, but is to be a replica of `other`. */
+  | { readonly kind: 'follow'; readonly node: string; readonly other: string }
+  /** Say that it starts as a master beside `other`. */
+  | { readonly kind: 'secondMaster'; readonly node: string; readonly other: string }
+  /** Fail over from it to `other`: before a restart, or after a start. */
+  | { readonly kind: 'handOver'; readonly node: string; readonly other: string };
+
+/** Writes that only `node` has. */
+export type Loss =
+  /** They are only in its memory. */
+  | { readonly kind: 'dropped'; readonly node: string }
+  /** It would copy the older data of `other`. */
+  | { readonly kind: 'overwritten'; readonly node: string; readonly other: string }
+  /** It stays stopped, while `other` starts as master without them. */
+  | { readonly kind: 'leftOut'; readonly node: string; readonly other: string }
+  /** It may have some, but does not respond, and `other` would start as master with less. */
+  | { readonly kind: 'unasked'; readonly node: string; readonly other: string };
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** If there are any, the action needs the user's consent. */
+  readonly losses: readonly Loss[];
+}
+
+export type Decision = Plan | { readonly question: Question };
+
+export const stepsOf = <K extends Step['kind']>(
+  steps: readonly Step[],
+  kind: K,
+): Extract<Step, { kind: K }>[] =>
+  steps.filter((step): step is Extract<Step, { kind: K }> => step.kind === kind);

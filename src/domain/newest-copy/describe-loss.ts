@@ -1,0 +1,25 @@
+import { type Text, text } from '../text';
+import type { Loss } from './decision';
+
+/** What a start or restart would lose, and how to avoid that. @param nameOf gives the name for a node's id */
+export function describeLoss(loss: Loss, nameOf: (id: string) => string): { what: Text; next: Text } {
+  const node = nameOf(loss.node);
+  if (loss.kind === 'dropped')
+    return {
+      what: text('{0} was not restarted, because the only copy of the data is in its memory', node),
+      next: text('Start the other nodes and wait until they are in sync.'),
+    };
+  const other = nameOf(loss.other);
+  if (loss.kind === 'overwritten')
+    return {
+      what: text('{0} would start as a replica of {1}, whose older data would replace its own.', node, other),
+      next: text('Stop {0} first, then start both together.', other),
+    };
+  return {
+    what: text('{0} was not started, because its replicas would then lose their data', other),
+    next:
+      loss.kind === 'leftOut'
+        ? text('Start it together with {0}, which has newer data.', node)
+        : text('Unpause {0} first.', node),
+  };
+}

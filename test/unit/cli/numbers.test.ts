@@ -1,3 +1,4 @@
+// @module-tag long
 import { InvalidArgumentError } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { linesToRead } from '../../../src/app/logs/node-logs';

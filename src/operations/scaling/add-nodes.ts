@@ -31,6 +31,7 @@ import { connectTo, launchNodes } from '../create/launch-nodes';
 import { explained, nodeHandles } from '../node-handle';
 import { imageIdOf, runningImage } from '../running-image';
 import { readSettings } from '../server-settings';
+import { releaseHolds } from '../take-down/release-holds';
 import { issuerOf } from '../tls/topology-certificates';
 import { allocateAddresses } from './allocate-addresses';
 import { join, modelMaster } from './join-nodes';
@@ -55,6 +56,8 @@ export async function addNodes(
   { slotsFollow = false }: AdditionOptions = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
+  // New nodes copy the settings of their peers, which an interrupted restart may have left changed.
+  await releaseHolds(monitor, plan.topologyId, operation);
   const topology = await monitor.query(plan.topologyId);
   const obstacle = additionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));

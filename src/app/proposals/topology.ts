@@ -1,15 +1,18 @@
+import { listAllContainers } from '../../docker/containers';
 import { isNetworkEncrypted } from '../../docker/networks';
 import { startableNodes } from '../../domain/capabilities';
 import { warningFor } from '../../domain/conditions';
 import { isEncrypted, machineWarnings } from '../../domain/create/placement';
 import { Failure } from '../../domain/failure';
 import { describeMissing } from '../../domain/findings/missing-parts';
+import { projectOf } from '../../domain/grouping/compose';
 import type { OperationContext } from '../../domain/operation-context';
 import { passwordProblem } from '../../domain/secrets';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
 import { normalizeFields, type TopologyFields } from '../../domain/topology-file/topology-fields';
+import { userAction } from '../../domain/user-actions';
 import { ofName } from '../../monitor/known-topologies';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';
@@ -60,6 +63,13 @@ export function proposeCreation(
   };
 }
 
+/** Whether a discovered topology has this name, or a Compose project whose servers are stopped. */
+async function hasNamesake({ monitor }: Application, name: string): Promise<boolean> {
+  if (monitor.store.topologies.some((one) => one.origin === 'discovered' && one.name === name)) return true;
+  const rows = await listAllContainers(await monitor.connect());
+  return rows.some((row) => projectOf(row) === name && /redis|valkey/.test(row.facts.image));
+}
+
 export interface UpRequest {
   readonly spec: Spec;
   /** Fields that the topology must have been created with, if it exists. If omitted, it is taken as it is. */
@@ -94,7 +104,18 @@ export async function proposeUp(
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
     return {
       ...proposeCreation(app, spec, password, seed),
-      run: async (operation) => (await bring(operation)).id,
+      async run(operation) {
+        const { id } = await bring(operation);
+        if (await hasNamesake(app, spec.name))
+          onNote(
+            text(
+              'Containers that were created elsewhere also go by the name {0}. This is a new topology beside them. If you meant those, remove it and use {1}.',
+              spec.name,
+              userAction('startAll'),
+            ),
+          );
+        return id;
+      },
     };
   }
   if (asked && !present.missing) await assertAsRequested(app, present, asked);

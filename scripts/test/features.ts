@@ -39,7 +39,11 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['restart', 'restart/ apply/'],
   ['temporary|run-guard|library', 'cli/run cli/reuse cli/library'],
   ['scaling', 'scaling/ data-safety/standing-still', 'size'],
-  ['take-down', 'data-safety/ repair/recreate repair/set-aside restart/', 'node-states whole-topology'],
+  [
+    'take-down|newest-copy',
+    'newest-copy/ data-safety/ repair/recreate repair/set-aside restart/ update/stored',
+    'node-states whole-topology',
+  ],
   ['timelines?|history', 'timeline/'],
   ['tls', 'tls/ discovery/tls-alone', 'tls'],
   ['tools|proposals|mcp', 'cli/mcp cli/dry-run'],

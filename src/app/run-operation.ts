@@ -7,7 +7,9 @@ import type { Severity } from '../domain/timeline/entry';
 import type { OperationStart, Timelines } from '../monitor/timelines';
 import { clearEndedWork } from '../operations/ended-work';
 import { refreshTimeSeries } from '../operations/refresh-time-series';
+import { rest } from '../operations/wait';
 import type { Application } from './application';
+import { TopologyBusy } from './locks/topology-locks';
 import { keepTopology } from './temporary/keep-topology';
 import { whileReading } from './temporary/read-unused-topology';
 
@@ -22,9 +24,9 @@ interface Shown<T> {
   readonly doing: Text;
   /**
    * Whether the topology is locked meanwhile; true by default. False for fault injection, which must be possible at any
-   * time, and for operations that only read.
+   * time, and for operations that only read. With `ifNeeded`, the operation gets `withLock`, and decides itself.
    */
-  readonly exclusive?: boolean;
+  readonly exclusive?: boolean | 'ifNeeded';
   /** Set if it starts servers, which then know nothing of what their modules were told before. */
   readonly startsNodes?: boolean;
   /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
@@ -62,15 +64,36 @@ export async function runOperation<O extends OperationContext, T>(
       ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
       : acted(own));
     // Other operations only read, or inject a fault.
-    if (exclusive || startsNodes) await refreshTimeSeries(monitor, topology.id);
+    if (exclusive === true || startsNodes) await refreshTimeSeries(monitor, topology.id);
     return result;
   };
   if (!exclusive) return told(operation);
-  return locks.hold(monitor, topology, doing, operation, async (own) => {
-    await clearEndedWork(monitor, topology.id);
-    return told(own);
-  });
+  const hold = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
+    locks.hold(monitor, topology, doing, outer, async (own) => {
+      await clearEndedWork(monitor, topology.id);
+      return locked(own);
+    });
+  // An operation on several topologies has to lock the outer ones too.
+  const holdAll = <R>(locked: (own: O) => Promise<R>): Promise<R> =>
+    operation.withLock
+      ? operation.withLock((outer) => hold({ ...operation, ...outer, withLock: undefined }, locked))
+      : hold(operation, locked);
+  if (exclusive === true) return holdAll(told);
+  const withLock: OperationContext['withLock'] = async (locked) => {
+    for (const end = Date.now() + IN_TURN_MS; ; await rest(200, operation.signal))
+      try {
+        return await holdAll(locked);
+      } catch (error) {
+        // Scripts start several nodes side by side, so operations of the same kind take turns.
+        if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || Date.now() > end)
+          throw error;
+      }
+  };
+  return told({ ...operation, withLock });
 }
+
+/** How long an operation waits for another of its kind, in ms. */
+const IN_TURN_MS = 120_000;
 
 /** Runs `act` as an entry of the timeline that collects the engine events meanwhile and ends with the outcome. */
 async function onTimeline<T>(

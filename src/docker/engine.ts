@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import type Dockerode from 'dockerode';
 import type { AbsentMachine, MachineFacts } from '../domain/create/placement';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
-import type { Text } from '../domain/text';
+import { type Text, text } from '../domain/text';
 import { Emitter } from '../domain/util/emitter';
 import { startTimeout, timeLimits } from '../time-limits';
 import type { Endpoint } from './endpoint';
@@ -243,4 +243,10 @@ export async function within<T>(
     stopTimeout();
     signal?.removeEventListener('abort', onAbort);
   }
+}
+
+/** Whether its containers are ordinary processes of this machine. @throws Failure */
+export async function isBuiltIn(engine: Engine): Promise<boolean> {
+  const what = text('The Docker engine "{0}" is not responding', engine.name);
+  return (await request(engine, what, () => engine.docker.version())).Version.endsWith('(built-in)');
 }

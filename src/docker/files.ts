@@ -172,44 +172,46 @@ export async function copyFile(
 }
 
 /** The size of a file in a container, bytes. @throws Failure, also if it does not exist; Cancelled. */
-export const fileSize = (
+export const fileSize = async (
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<number> => askStat(engine, containerId, path, 'size', signal);
+): Promise<number> => (await askStat(engine, containerId, path, signal)).bytes;
+
+/** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
+export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
+  (await askStat(engine, containerId, path, undefined)).isFolder;
+
+/** Undefined if nothing is there. The container need not be running. @throws Failure */
+export const statFile = (engine: Engine, containerId: string, path: string): Promise<FileStat | undefined> =>
+  askStat(engine, containerId, path, undefined).catch(ignoreNotFound);
+
+interface FileStat {
+  readonly bytes: number;
+  readonly isFolder: boolean;
+  /** In ms since 1970. */
+  readonly changedAt: number;
+}
 
 /** The highest bit of a mode (Go's fs.ModeDir). */
 const FOLDER_MODE = 2 ** 31;
 
-/** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
-export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
-  (await askStat(engine, containerId, path, 'mode', undefined)) >= FOLDER_MODE;
-
-type StatField = 'size' | 'mode';
-
+/** The engine describes the file in a header, as base64-encoded JSON (Docker's API, ContainerArchiveInfo). */
 function askStat(
   engine: Engine,
   containerId: string,
   path: string,
-  field: StatField,
   signal: AbortSignal | undefined,
-): Promise<number> {
-  const ask = async (abortSignal: AbortSignal): Promise<number> => {
+): Promise<FileStat> {
+  const ask = async (abortSignal: AbortSignal): Promise<FileStat> => {
     const asked = { path, abortSignal };
     const answer: unknown = await engine.docker.getContainer(containerId).infoArchive(asked);
-    return stated(answer, field);
+    const headers = (answer as { headers?: Record<string, string | undefined> }).headers ?? {};
+    const json = Buffer.from(headers['x-docker-container-path-stat'] ?? '', 'base64').toString();
+    const { size, mode, mtime } = JSON.parse(json || '{}') as Record<string, unknown>;
+    if (typeof size !== 'number') throw new Error('the engine did not report its size');
+    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE, changedAt: Date.parse(String(mtime)) };
   };
   return request(engine, unreadable(path, containerId), ask, { signal });
-}
-
-/** The engine describes the file in a header, as base64-encoded JSON (Docker's API, ContainerArchiveInfo). */
-function stated(answer: unknown, field: StatField): number {
-  const headers = (answer as { headers?: Record<string, string | undefined> }).headers ?? {};
-  const stat = JSON.parse(
-    Buffer.from(headers['x-docker-container-path-stat'] ?? '', 'base64').toString() || '{}',
-  ) as Partial<Record<StatField, unknown>>;
-  const value = stat[field];
-  if (typeof value !== 'number') throw new Error(`the engine did not report its ${field}`);
-  return value;
 }

@@ -5,7 +5,7 @@ import { parseLog } from '../domain/logs/parse-log';
 import { text } from '../domain/text';
 import { inspectContainer } from './containers';
 import { Demultiplexer } from './demux';
-import { type Engine, request } from './engine';
+import { type Engine, isBuiltIn, request } from './engine';
 
 interface LogOptions {
   /** How many existing lines to start with. */
@@ -58,9 +58,16 @@ export async function readLogTail(
   id: string,
   lines: number,
   signal?: AbortSignal,
+  { timestamps = false } = {},
 ): Promise<string> {
   const what = text('The log of container {0} could not be read', shortContainerId(id));
-  const asked = { stdout: true, stderr: true, follow: false as const, tail: lines };
+  const asked = {
+    stdout: true,
+    stderr: true,
+    follow: false as const,
+    tail: lines,
+    ...(timestamps && !(await isBuiltIn(engine)) && { timestamps }),
+  };
   const log = await request(
     engine,
     what,

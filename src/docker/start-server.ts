@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import {
   avoidsDuplicates,
@@ -15,13 +14,11 @@ import { Failure } from '../domain/failure';
 import { sharesNetwork } from '../domain/spec';
 import { text } from '../domain/text';
 import { getOrCreate } from '../domain/util/cache';
-import { inspectContainer, killContainer, startContainer, stopContainer } from './containers';
+import { inspectContainer, startContainer } from './containers';
 import type { Engine } from './engine';
-import { isConflict } from './engine-errors';
 import { replaceFile } from './file-owners';
 import { readPlainFile } from './files';
 import { readNodeLabels } from './labels';
-import { readLogTail } from './logs';
 import { PortHeld } from './port-holders';
 import { assertHolder } from './shared-network';
 
@@ -78,71 +75,6 @@ async function startOnItsPorts(engine: Engine, id: string, signal?: AbortSignal)
       cause: error,
     });
   });
-}
-
-/**
- * A server saves before it exits, however long that takes, and does not exit if it cannot save. After this time the
- * engine would kill it, even if the user has canceled and works with it again. Users who cannot wait can kill it. Not -1,
- * which means forever, because Podman only accepts that since 4.7. Seconds.
- */
-const SAVED_SECONDS = 1_000_000_000;
-
-/**
- * An entry point that has not yet started the server ignores signals, so SIGTERM is repeated, which does not harm a
- * server that already received it. ms
- */
-const ASKED_AGAIN_MS = 3000;
-
-/**
- * Stops a server's container, giving the server time to save. No error if it is not running.
- * @throws Failure, also if the server refuses to exit because it cannot save; Cancelled
- */
-export async function stopServer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
-  const givenUp = new AbortController();
-  const waiting = AbortSignal.any([givenUp.signal, ...(signal ? [signal] : [])]);
-  const stopped = stopContainer(engine, id, { timeoutSeconds: SAVED_SECONDS }, waiting);
-  const over = stopped.then(
-    () => true,
-    () => true,
-  );
-  const isOver = () => Promise.race([over, sleep(ASKED_AGAIN_MS, false, { ref: false })]);
-  while (!(await isOver())) {
-    const why = await refusalToExit(engine, id);
-    if (why !== undefined) {
-      givenUp.abort();
-      throw new Failure(
-        text(
-          'The server in container {0} cannot save its data, so it keeps running',
-          await nameOf(engine, id),
-        ),
-        {
-          why,
-          next: text('Check that its data folder exists, is writable and has free space.'),
-          remedies: ['retry', 'showLog'],
-        },
-      );
-    }
-    await killContainer(engine, id, 'SIGTERM').catch((error: unknown) => {
-      // It has exited in the meantime.
-      if (!isConflict(error)) throw error;
-    });
-  }
-  return stopped;
-}
-
-const nameOf = async (engine: Engine, id: string): Promise<string> =>
-  (await inspectContainer(engine, id)).Name.replace(/^\//, '');
-
-/** The server's reason if its latest attempt to shut down failed at saving. A log that cannot be read tells nothing. */
-async function refusalToExit(engine: Engine, id: string): Promise<string | undefined> {
-  const log = await readLogTail(engine, id, 30).catch((error: unknown) => {
-    if (error instanceof Failure) return '';
-    throw error;
-  });
-  const attempt = log.slice(Math.max(0, log.lastIndexOf('scheduling shutdown')));
-  const lines = attempt.split('\n').map((line) => line.replace(/^.*? [#*] /, '').trim());
-  const at = lines.findIndex((line) => line.startsWith('Error trying to save the DB'));
-  return at < 0 ? undefined : lines.slice(Math.max(0, at - 1), at + 1).join('; ');
 }
 
 /** Changes a file, if it exists. @throws Failure, Cancelled */

@@ -54,6 +54,7 @@ function isTakeDownRecord(value: unknown): value is TakeDownRecord {
       Object.hasOwn(HELD, String(value.setting)) &&
       /^(\d+|no)$/.test(String(value.value))
     );
+  if (value.kind === 'consent') return typeof value.startedAt === 'string';
   const { position } = value;
   return (
     value.kind === 'stop' &&

@@ -13,9 +13,11 @@ export interface OperationContext {
    * @throws LockLost; Failure if the lock cannot be checked
    */
   readonly proveLock?: (() => Promise<void>) | undefined;
+  /** Given to an operation that has no lock yet, because it may not need one. @throws Failure if the topology is busy */
+  readonly withLock?: (<T>(act: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse (see loss.ts). */
   readonly acceptLoss?: boolean | undefined;
-  /** Is told, instead of the user, that a topology which a run has left has become permanent. */
+  /** Is told, instead of the user, what was kept on the side: a topology that a run has left, or a node's data. */
   readonly onKept?: ((what: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
   readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;

@@ -6,8 +6,10 @@ import {
   unpauseContainer,
 } from '../docker/containers';
 import type { Engine } from '../docker/engine';
+import { ignoreNotFound } from '../docker/engine-errors';
 import { assertHolder, stopIdleHolder } from '../docker/shared-network';
 import { startServer } from '../docker/start-server';
+import { forgetMembers, rememberMembers } from '../docker/stopped-topologies';
 import { refuseLoss } from '../domain/loss';
 import { LockLost, NEVER, type OperationContext } from '../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
@@ -17,13 +19,8 @@ import { joinTexts, type Text, text } from '../domain/text';
 import { containerOf, hasContainer, isUp, observedRole } from '../domain/topology';
 import { userAction } from '../domain/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../monitor/roles';
-import {
-  handOverBeforeRestart,
-  lossByStopping,
-  promoteBeforeStart,
-  secondMaster,
-} from './failover/keep-newest-copy';
-import { replicasAhead } from './failover/newest-snapshot';
+import { beforeRestart, beforeStop, lossByStopping } from './newest-copy/before-stop';
+import type { StartOptions } from './newest-copy/plan-starts';
 import { rebuildTopology } from './rebuild/rebuild-topology';
 import type { Remark } from './remark';
 import { discardSyncSnapshots } from './sync-snapshot';
@@ -82,6 +79,7 @@ export async function startNodes(
   monitor: Provisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
+  options: StartOptions = {},
 ): Promise<readonly Remark[]> {
   if (nodeIds.length > 0) await monitor.relist();
   const wanted = new Set(nodeIds);
@@ -91,29 +89,14 @@ export async function startNodes(
   }
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
   const stopped = await notRunning(monitor, [...wanted], operation.signal);
-  return bringBack(monitor, stopped, operation, async (returns, started) => {
-    const start = async (ids: readonly string[]): Promise<void> => {
-      if (ids.length === 0) return;
-      await each(monitor, ids, operation, (name) => text('Starting {0}', name), startServer);
-      await started(ids);
-    };
-    await discardSyncSnapshots(monitor, stopped);
-    const ahead = await replicasAhead(monitor, stopped);
-    await start(ahead);
-    const rest = stopped.filter((id) => !ahead.includes(id));
-    const remarks: Remark[] = [];
-    for (const id of rest) {
-      const told = returns.some((one) => one.isUnsaved(id)) ? 'none' : undefined;
-      const promoted = await promoteBeforeStart(monitor, id, operation, told);
-      // Also after a promotion: a server that is configured on its command line cannot be told to follow before it starts.
-      const second = await secondMaster(monitor, id);
-      for (const what of [promoted, second]) if (what) remarks.push({ node: id, what });
-    }
-    const isFirst = (id: string): boolean => returns.some(({ first }) => first.includes(id));
-    await start(rest.filter(isFirst));
-    await start(rest.filter((id) => !isFirst(id)));
-    return remarks;
-  });
+  const start = async (ids: readonly string[], own: OperationContext): Promise<void> => {
+    await discardSyncSnapshots(monitor, ids);
+    await each(monitor, ids, own, (name) => text('Starting {0}', name), startServer);
+  };
+  const remarks = await bringBack(monitor, stopped, operation, start, options);
+  if (topologiesOf(monitor, stopped).some(({ origin }) => origin === 'discovered'))
+    await forgetMembers(await monitor.connect());
+  return remarks;
 }
 
 /**
@@ -184,8 +167,8 @@ async function notRunning(
       .filter(hasContainer)
       .filter(({ container }) => container?.state === 'running');
     for (const { name, container } of running) {
-      const { State } = await inspectContainer(engine, container.id, signal);
-      if (!State.Running) return new NotYet(`${name} has exited, but is listed as running`);
+      const found = await inspectContainer(engine, container.id, signal).catch(ignoreNotFound);
+      if (!found?.State.Running) return new NotYet(`${name} has exited, but is listed as running`);
     }
     return nodeIds.filter((id) => !running.some((node) => node.id === id));
   };
@@ -227,6 +210,7 @@ export async function stopNodes(
       .filter((node) => alsoDown.includes(node.id))
       .map((node) => ({ node, topology }));
     await assertStoppable(monitor, servers, operation);
+    remarks.push(...(await beforeStop(monitor, topology, alsoDown, mayLoseData, operation)));
     remarks.push(...(await finishOpenSlots(monitor, topology, alsoDown, operation)));
   }
   const turnOf = ({ container }: NodeSnapshot): number => {
@@ -256,7 +240,10 @@ export async function stopNodes(
       for (const id of topologies) await releaseAfterFailure(monitor, id, operation);
     throw error;
   }
+  // What follows goes by the engine's list.
+  await notRunning(monitor, alsoDown, NEVER);
   for (const topology of topologiesOf(monitor, alsoDown)) {
+    await rememberMembers(await monitor.connect(), topology);
     if (awaitsFailover) operation.step(text('Waiting for a replica to take over'));
     const waitMs = awaitsFailover
       ? Math.min((detectionMs(topology) ?? ELECTED_MS) + ELECTED_MS, MAX_WAIT_MS)
@@ -303,7 +290,7 @@ export async function restartNodes(
   monitor: Provisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { mayLoseData = [] }: StopOptions = {},
+  { mayLoseData = [], isFault }: StopOptions & Pick<StartOptions, 'isFault'> = {},
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
   for (const { container } of nodesOf(monitor, nodeIds).filter(hasContainer))
@@ -313,15 +300,18 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   for (const id of nodeIds) {
-    const handedOver = await handOverBeforeRestart(monitor, id, operation, mayLoseData.includes(id));
-    if (handedOver) remarks.push({ node: id, what: handedOver });
+    remarks.push(...(await beforeRestart(monitor, id, mayLoseData.includes(id), operation)));
+    // A stopped node is only started, which can still be refused.
+    const comesBack = nodesOf(monitor, [id]).some(isUp);
     const start = async (): Promise<void> => {
       // Not cancellable: the node would stay stopped.
-      remarks.push(...(await startNodes(monitor, [id], { ...operation, signal: NEVER })));
+      remarks.push(
+        ...(await startNodes(monitor, [id], { ...operation, signal: NEVER }, { comesBack, isFault })),
+      );
       // A server that does not come back ends the restart before the next one is stopped.
       await confirmStarted(monitor, [id], { ...operation, signal: NEVER });
     };
-    const policy = { alsoDown: withNeighbors(monitor, nodesOf(monitor, [id])), mayLoseData };
+    const policy = { alsoDown: withNeighbors(monitor, nodesOf(monitor, [id])), mayLoseData, isFault };
     await each(monitor, [id], operation, step, async (_, containerId) => {
       await stopContainerOf(monitor, containerId, policy, operation, remarks, start);
     });
@@ -343,11 +333,9 @@ export const unpauseNodes = (
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> =>
-  bringBack(monitor, nodeIds, operation, async (_, started) => {
-    await each(monitor, nodeIds, operation, (name) => text('Unpausing {0}', name), unpauseContainer);
-    await started(nodeIds);
-    return [];
-  });
+  bringBack(monitor, nodeIds, operation, (ids) =>
+    each(monitor, ids, operation, (name) => text('Unpausing {0}', name), unpauseContainer),
+  );
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
 export const killNodes = onEach(

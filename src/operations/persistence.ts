@@ -27,7 +27,8 @@ export async function persistenceOf(
 ): Promise<Persistence> {
   const created = topology.spec?.persistence;
   if (!node.container) return created ?? 'none';
-  const { persistence } = await readStartup(await monitor.connect(), node.container.id);
+  const { persistence, dataFolder } = await readStartup(await monitor.connect(), node.container.id);
+  if (dataFolder === 'tmpfs') return 'none';
   const atStart = persistence ?? created;
   const now = node.container.state === 'running' ? await writtenNow(monitor, node) : undefined;
   return afterRestart(now ?? writtenLast(monitor, node, atStart), atStart);

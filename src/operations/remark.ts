@@ -5,4 +5,6 @@ export interface Remark {
   /** Id of the node that was acted on. */
   readonly node: string;
   readonly what: Text;
+  /** It says what became of data that the node may have had alone. */
+  readonly isAboutData?: true;
 }

@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 import { putFiles } from '../docker/files';
 import { readLogTail } from '../docker/logs';
 import { EMPTY_SNAPSHOT, isLeftBySync } from '../domain/rdb/sync-snapshot';
-import { readStartup } from '../monitor/discovery/startup';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import { readStartup, type Startup } from '../monitor/discovery/startup';
 import type { EngineAccess, NodeControl } from '../monitor/roles';
 import { dumpFileOf, type SavingMaster, tidy } from './backup/consistent-save';
 import { SERVER_GID, SERVER_UID } from './create/inspect-image';
@@ -10,7 +11,7 @@ import { readSnapshotBeginning } from './decode-snapshot';
 import { settleAll } from './wait';
 
 /** A replica logs several lines a second while its master is away. */
-const LOG_LINES = 20_000;
+export const LOG_LINES = 20_000;
 
 /**
  * Runs before stopped nodes start. Masters and replicas synchronize through a snapshot even without persistence, and a
@@ -24,14 +25,9 @@ export async function discardSyncSnapshots(monitor: NodeControl, nodeIds: readon
     if (topology?.origin !== 'created' || node?.container?.state !== 'exited' || node.intended === 'sentinel')
       return;
     const { id } = node.container;
-    const { persistence, snapshotFile } = await readStartup(engine, id);
-    if (persistence !== 'none') return;
-    const { bytes, unknown } = (await readSnapshotBeginning(engine, id, snapshotFile)) ?? {};
-    if (unknown)
-      monitor.log.warn(
-        `${node.name}: ${snapshotFile} is kept, though a synchronization may have left it: ${unknown}`,
-      );
-    if (!bytes || !isLeftBySync(bytes, await readLogTail(engine, id, LOG_LINES))) return;
+    const startup = await readStartup(engine, id);
+    if (!(await hasSyncSnapshot(monitor, { node, topology }, startup))) return;
+    const { snapshotFile } = startup;
     // No file can be deleted in a stopped container.
     const content = Buffer.from(EMPTY_SNAPSHOT, 'latin1');
     const file = {
@@ -44,6 +40,23 @@ export async function discardSyncSnapshots(monitor: NodeControl, nodeIds: readon
     await putFiles(engine, id, posix.dirname(snapshotFile), [file]);
   };
   await settleAll(nodeIds.map(discard));
+}
+
+/** Whether {@link discardSyncSnapshots} would discard a node's snapshot. @throws Failure */
+export async function hasSyncSnapshot(
+  monitor: NodeControl,
+  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
+  { persistence, snapshotFile }: Startup,
+): Promise<boolean> {
+  if (topology.origin !== 'created' || node.container?.state !== 'exited' || persistence !== 'none')
+    return false;
+  const [engine, { id }] = [await monitor.connect(), node.container];
+  const { bytes, unknown } = (await readSnapshotBeginning(engine, id, snapshotFile)) ?? {};
+  if (unknown)
+    monitor.log.warn(
+      `${node.name}: ${snapshotFile} is kept, though a synchronization may have left it: ${unknown}`,
+    );
+  return bytes !== undefined && isLeftBySync(bytes, await readLogTail(engine, id, LOG_LINES));
 }
 
 /**

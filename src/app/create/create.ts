@@ -16,7 +16,6 @@ import {
 import { choosePorts } from '../../operations/create/choose-ports';
 import { createTopology as create, type LoadData } from '../../operations/create/create-topology';
 import { generatePassword, secretsFor } from '../../operations/create/new-secrets';
-import { needPromotionFirst } from '../../operations/failover/keep-newest-copy';
 import { createAgain } from '../../operations/rebuild/create-again';
 import { PartlyRemoved, removeTopology as remove } from '../../operations/remove-topology';
 import type { Application } from '../application';
@@ -127,7 +126,16 @@ export async function bringUp(
     const wanted = isDescribed || !there?.spec ? spec : undefined;
     const attempt = { spec: wanted, file, password, prepareSeed: () => prepareSeed(app, seed) };
     if (there && (await createAgain(monitor, there, own, attempt))) return { id: there.id, made: true };
-    return bring(monitor, spec, secretsFor(spec, password), own, file, loadData);
+    const { remarks = [], ...brought } = await bring(
+      monitor,
+      spec,
+      secretsFor(spec, password),
+      own,
+      file,
+      loadData,
+    );
+    for (const { what } of remarks) (operation.onKept ?? app.notify)(what);
+    return brought;
   };
   // A new topology needs no lock: nobody else knows it yet.
   if (!there) return act(operation);
@@ -136,13 +144,7 @@ export async function bringUp(
   const shown = {
     doing: text('Bringing up {0}', spec.name),
     startsNodes: starting.length > 0,
-    exclusive:
-      there.state === 'partial' ||
-      there.missing !== undefined ||
-      (await needPromotionFirst(
-        monitor,
-        starting.map((node) => ({ node, topology: there })),
-      )),
+    exclusive: there.state === 'partial' || there.missing !== undefined || ('ifNeeded' as const),
   };
   const result = await runOperation(app, there, shown, operation, act);
   // Without containers, its password could not be read before.

@@ -4,7 +4,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import type { EngineAction } from '../../domain/timeline/timeline-event';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { needPromotionFirst } from '../../operations/failover/keep-newest-copy';
 import {
   killNodes,
   pauseNodes,
@@ -16,7 +15,6 @@ import {
   toRebuild,
   unpauseNodes,
 } from '../../operations/lifecycle';
-import { changesOthers } from '../../operations/take-down/bring-back';
 import {
   type Confirmation,
   confirmKilled,
@@ -28,8 +26,8 @@ import {
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
 
-export { lossByRestarting, lossByStopping } from '../../operations/failover/keep-newest-copy';
 export { deletedByStopping, type StopOptions } from '../../operations/lifecycle';
+export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';
 
 export interface ChosenNode {
   readonly node: NodeSnapshot;
@@ -51,7 +49,7 @@ interface NodeAction {
   readonly done: (who: Text) => Text;
   readonly gathers: readonly EngineAction[];
   /** Whether the topology is locked while the action runs. */
-  readonly isExclusive: (monitor: EngineMonitor, nodes: readonly ChosenNode[]) => boolean | Promise<boolean>;
+  readonly isExclusive: (monitor: EngineMonitor, nodes: readonly ChosenNode[]) => boolean | 'ifNeeded';
 }
 
 export const NODE_ACTIONS = {
@@ -61,19 +59,16 @@ export const NODE_ACTIONS = {
    */
   start: {
     able: 'startable',
-    run: startNodes,
+    run: (monitor, nodeIds, operation) => startNodes(monitor, nodeIds, operation),
     confirm: confirmStarted,
     doing: (who) => text('Starting {0}', who),
     done: (who) => text('Started {0}', who),
     gathers: ['start'],
-    async isExclusive(monitor, nodes) {
-      const ids = nodes.map(({ node }) => node.id);
-      return (
-        toRebuild(monitor, ids).length > 0 ||
-        (await changesOthers(monitor, ids)) ||
-        needPromotionFirst(monitor, nodes)
-      );
-    },
+    isExclusive: (monitor, nodes) =>
+      toRebuild(
+        monitor,
+        nodes.map(({ node }) => node.id),
+      ).length > 0 || 'ifNeeded',
   },
   /** Graceful: servers may save first. */
   stop: {
@@ -163,7 +158,7 @@ export async function actOnNodes(
     };
     const shown = {
       doing: doing(who),
-      exclusive: await isExclusive(app.monitor, here),
+      exclusive: isExclusive(app.monitor, here),
       startsNodes: gathers.includes('start'),
       entry: { nodes: here.map(({ node }) => node.id), gathers, ended },
     };

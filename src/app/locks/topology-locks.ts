@@ -162,17 +162,21 @@ async function prove(
 }
 
 /** Another operation is changing the topology. */
-export class TopologyBusy extends Failure {}
+export class TopologyBusy extends Failure {
+  doing: Text | undefined;
+}
 
 function busy({ name }: TopologySnapshot, { doing, since, place }: Running): TopologyBusy {
   const ago = formatDuration(Math.max(0, Date.now() - since));
-  return new TopologyBusy(text('{0} is busy: {1}', name, doing), {
+  const failure = new TopologyBusy(text('{0} is busy: {1}', name, doing), {
     next:
       place === undefined
         ? text('That operation was started here {0} ago. Try again when it has finished.', ago)
         : text('That operation was started {0} ago in {1}. Try again when it has finished.', ago, place),
     remedies: ['retry'],
   });
+  failure.doing = doing;
+  return failure;
 }
 
 /** Anyone can write labels, so this makes do with whatever is readable. */

@@ -41,7 +41,12 @@ export interface StoppedMaster {
   readonly isUnsaved: boolean;
 }
 
-export type TakeDownRecord = Hold | StoppedMaster;
+/** The user has agreed to lose the writes that only a stopped node has. It holds until that node is started. */
+export interface Consent extends Pick<StoppedMaster, 'topology' | 'node' | 'startedAt'> {
+  readonly kind: 'consent';
+}
+
+export type TakeDownRecord = Hold | StoppedMaster | Consent;
 
 export const holdsIn = (records: readonly TakeDownRecord[]): Hold[] =>
   records.filter((record) => record.kind === 'hold');

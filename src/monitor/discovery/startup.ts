@@ -54,6 +54,8 @@ export interface Startup {
   readonly appendOnlyManifest: string;
   /** How it keeps its data on disk. Undefined if its configuration cannot be read completely. */
   readonly persistence: Persistence | undefined;
+  /** Set if its data folder is emptied when it stops, or if its command may have chosen another one. */
+  readonly dataFolder?: 'tmpfs' | 'unknown' | undefined;
   /** With absolute paths in the container. */
   readonly tls: TlsDirectives | undefined;
 }
@@ -75,10 +77,8 @@ export const SENTINEL_PORT = 26_379;
 
 /** Reads how a container's server was started. @throws Failure, Cancelled */
 export async function readStartup(engine: Engine, id: string): Promise<Startup> {
-  const { Path, Args, Config, HostConfig, NetworkSettings, State, RestartCount } = await inspectContainer(
-    engine,
-    id,
-  );
+  const { Path, Args, Config, HostConfig, NetworkSettings, State, RestartCount, Mounts } =
+    await inspectContainer(engine, id);
   const list = Config.Env ?? [];
   const env = new Map(
     list.map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
@@ -104,6 +104,13 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
   const other = tls?.wanted ? (plainPort ?? usual) : tls?.port;
   const inFolder = (file: string) => posix.resolve(Config.WorkingDir || '/', told.folder ?? '', file);
   const networks: readonly (EndpointNames | undefined)[] = Object.values(NetworkSettings.Networks ?? {});
+  const inMemory = [
+    ...Object.keys(HostConfig?.Tmpfs ?? {}),
+    ...(Mounts ?? []).flatMap((one) => (one.Type === 'tmpfs' ? one.Destination : [])),
+  ];
+  const isTmpfs = inMemory.some((path) => posix.resolve('/', path) === inFolder('.'));
+  const isElsewhere =
+    inFolder('.').includes('$') || (!told.folder?.startsWith('/') && /\bcd\s/.test(Args.join(' ')));
   return {
     isServer: command.isServer || bitnami !== undefined,
     several: command.several || !(command.isServer || bitnami),
@@ -134,6 +141,7 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     appendOnlyManifest: inFolder(told.appendOnlyManifest),
     persistence:
       command === direct && (named ? file !== undefined : command.isServer) ? told.persistence : undefined,
+    dataFolder: isElsewhere ? 'unknown' : isTmpfs ? 'tmpfs' : undefined,
     tls: tls && { ...tls, files: withPaths(tls.files, inFolder) },
   };
 }

@@ -11,6 +11,7 @@ import {
   backupNameProblem,
   backupVolume,
   DUMP_FILE,
+  nameBeforeRestore,
   SAVED_DIR,
   shardFolder,
   shardPath,
@@ -19,11 +20,12 @@ import { intendedSpec } from '../../domain/export/current-spec';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { formatBytes } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
-import type { NodeSnapshot } from '../../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf, observedRole } from '../../domain/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../monitor/roles';
 import { explained, ownConnection } from '../node-handle';
+import type { TemporaryServer } from '../temporary-server';
 import { withVolume } from './backup-volume';
 import {
   type DumpFile,
@@ -51,7 +53,7 @@ export async function createBackup(
   topologyId: string,
   name: string,
   operation: OperationContext,
-  only?: DataMasters,
+  only?: Sources,
 ): Promise<Backup> {
   const engine = await monitor.connect();
   const taken = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
@@ -72,7 +74,7 @@ export async function createBackup(
   } catch (error) {
     operation.step(text('Removing the incomplete backup'));
     await discardBackup(monitor, engine, { id, name });
-    for (const master of masters.masters)
+    for (const master of only?.standIn ? [] : masters.masters)
       if (await refusesWrites(monitor, master))
         throw new Failure(text('{0} refuses writes until it can save its data', master.name), {
           why: errorMessage(error),
@@ -82,6 +84,29 @@ export async function createBackup(
         });
     throw explained(text('The backup was not created'), error);
   }
+}
+
+/**
+ * Backs up one node before its data is replaced.
+ * @param standIn for a stopped node: a temporary server that has loaded its files
+ * @throws Failure, Cancelled
+ */
+export async function backUpNode(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  operation: OperationContext,
+  standIn?: TemporaryServer,
+): Promise<Backup> {
+  const { saved } = await listBackups(await monitor.connect(), operation.signal);
+  const name = nameBeforeRestore(node.name, monitor.now(), saved);
+  const source = standIn ? { ...node, container: { ...containerOf(node), id: standIn.containerId } } : node;
+  return createBackup(monitor, topology.id, name, operation, { topology, masters: [source], standIn });
+}
+
+interface Sources extends DataMasters {
+  /** Answers for the only node. */
+  readonly standIn?: TemporaryServer | undefined;
 }
 
 /**
@@ -119,14 +144,14 @@ function describe(
 async function copyDumpFiles(
   monitor: ServerAccess,
   engine: Engine,
-  { topology, masters }: DataMasters,
+  { topology, masters, standIn }: Sources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
   const savers = masters.map(
     (node): SavingMaster => ({
       name: node.name,
-      connection: ownConnection(monitor, node),
+      connection: standIn?.connection ?? ownConnection(monitor, node),
       isReplica: observedRole(node) === 'replica',
     }),
   );

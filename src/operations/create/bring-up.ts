@@ -1,3 +1,4 @@
+import { readTakeDownRecords } from '../../docker/take-down-records';
 import { startableNodes } from '../../domain/capabilities';
 import { assertChecks, type Check } from '../../domain/checks';
 import { assertPossible } from '../../domain/conditions';
@@ -7,6 +8,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { Secrets } from '../../domain/secrets';
 import type { TopologySnapshot, TopologyState } from '../../domain/snapshot';
 import { nodeCount, type Spec } from '../../domain/spec';
+import { holdsIn } from '../../domain/take-down/records';
 import { render, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import { ofName } from '../../monitor/known-topologies';
@@ -14,6 +16,8 @@ import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { rebuild, startNodes } from '../lifecycle';
 import { nodeHandles } from '../node-handle';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
+import type { Remark } from '../remark';
+import { releaseHolds } from '../take-down/release-holds';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
 import { NotYet, settleAll, waitUntil } from '../wait';
@@ -39,7 +43,7 @@ export async function bringUp(
   operation: OperationContext,
   file: string,
   loadData?: LoadData,
-): Promise<{ id: string; made: boolean }> {
+): Promise<{ id: string; made: boolean; remarks?: readonly Remark[] }> {
   const engine = await monitor.connect();
   await monitor.relist();
   const there = ofName(monitor, spec.name);
@@ -54,15 +58,21 @@ export async function bringUp(
     throw notToBringUp(there, there.state);
   const stopped = startableNodes(there);
   if (there.missing) await rebuild(monitor, there, operation, spec.image);
+  const remarks: Remark[] = [];
   if (stopped.length > 0) {
     const ids = stopped.map((node) => node.id);
-    await startNodes(monitor, ids, operation);
+    remarks.push(...(await startNodes(monitor, ids, operation)));
     await confirmStarted(monitor, ids, operation);
   }
   if (there.exercise) assertPossible(await monitor.query(there.id), 'wait');
   operation.step(text('Waiting until {0} is ready', there.name));
   await waitReady(monitor, there.id, READY_MS, operation);
-  return { id: there.id, made: false };
+  // It is not ready for a failover while an interrupted restart still holds that off.
+  if (holdsIn(await readTakeDownRecords(engine, there.id)).length > 0) {
+    const release = (own: OperationContext) => releaseHolds(monitor, there.id, own);
+    await (operation.withLock ? operation.withLock(release) : release(operation));
+  }
+  return { id: there.id, made: false, ...(remarks.length > 0 && { remarks }) };
 }
 
 /** Loading the data again could overwrite what programs have written since. */

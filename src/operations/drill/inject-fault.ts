@@ -49,7 +49,8 @@ export async function beginFault(
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
   const restart = async (): Promise<void> => {
-    for (const { what } of await restartNodes(monitor, [record.node], operation)) remarks.push(what);
+    for (const { what } of await restartNodes(monitor, [record.node], operation, { isFault: true }))
+      remarks.push(what);
   };
   await FAULT_KINDS[record.fault].begin?.(
     {

@@ -15,8 +15,8 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
 import { dumpFileOf, hasSaved, idle, saveAgain, tidy, trySaving } from '../backup/consistent-save';
-import { promoteBeforeStart } from '../failover/keep-newest-copy';
 import { explained } from '../node-handle';
+import { bringBack } from '../take-down/bring-back';
 import { confirmStarted } from '../verify/node-states';
 import { settleAll } from '../wait';
 import { endScript, runScript, startScript } from './scripts';
@@ -55,11 +55,14 @@ export function victimOf(
       // Not cancelable: the node must be restored even if the drill was canceled.
       const work = { ...operation, signal: NEVER };
       await monitor.relist();
-      const promoted = await promoteBeforeStart(monitor, id, work, record.persistence);
-      await startServer(engine, container);
-      await monitor.relist();
+      const start = async (): Promise<void> => {
+        await startServer(engine, container);
+        await monitor.relist();
+      };
+      const unsaved = record.persistence === 'none' ? [id] : [];
+      const said = await bringBack(monitor, [id], work, start, { comesBack: true, isFault: true, unsaved });
       const found = await confirmStarted(monitor, [id], work);
-      remarks.push(...(promoted ? [promoted] : []), ...found.map(({ what }) => what));
+      remarks.push(...[...said, ...found].map(({ what }) => what));
     },
     async pause() {
       const engine = await monitor.connect();

@@ -106,7 +106,8 @@ export async function checkReadiness(
       ...stranded,
       ...unwritable,
       ...(old ? accessLosses(old, next) : []),
-      ...problems,
+      // A replica that is left behind loses nothing, and the start would otherwise not be possible.
+      ...(isForStart ? [] : problems),
     ],
     text('Nothing was changed. Correct that first, or fail over to another replica.'),
   );

@@ -1,5 +1,3 @@
-import { listBackups } from '../../docker/volumes';
-import { nameBeforeRestore } from '../../domain/backup/backup';
 import type { Overwrite } from '../../domain/failover/histories';
 import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
@@ -9,7 +7,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { findNodeByName } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
-import { createBackup } from '../backup/create-backup';
+import { backUpNode } from '../backup/create-backup';
 import { explained } from '../node-handle';
 import { type Comparison, compareData } from './compare-data';
 
@@ -72,10 +70,8 @@ async function backUp(
   isPromised: boolean,
   operation: OperationContext,
 ): Promise<Text> {
-  const { saved } = await listBackups(await monitor.connect(), operation.signal);
-  const name = nameBeforeRestore(node.name, monitor.now(), saved);
   try {
-    await createBackup(monitor, topology.id, name, operation, { topology, masters: [node] });
+    const { name } = await backUpNode(monitor, topology, node, operation);
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -18,6 +18,7 @@ import { text } from '../../domain/text';
 import { containerOf, masterOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
+import { recordConsent } from '../newest-copy/safeguards';
 import { connectNodes, explained, type FailoverNode, roleOf } from '../node-handle';
 import { releaseHolds } from '../take-down/release-holds';
 import { settleAll } from '../wait';
@@ -32,12 +33,18 @@ import { makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
 const ELECTED_MS = 15_000;
 
+interface PromoteOptions {
+  /** The old master is started right afterwards. */
+  readonly isForStart?: boolean | undefined;
+  /** The caller has compared the replicas, and backed up what they would lose. */
+  readonly isCompared?: boolean;
+}
+
 /**
  * Promotes a replica whose master is gone. Writes that the old master acknowledged but did not replicate are lost; how
  * many is unknown (`lostBytes` is undefined). A master that still responds is left alone, except when a cluster has
  * lost most of its masters and no election is possible.
  * @param method as planned (see domain/failover/plan-failover.ts); refused if the plan would now be different
- * @param isForStart whether the old master is started right afterwards
  * @throws Failure naming the node that did not respond as expected; Cancelled until the replica is promoted
  */
 export async function promote(
@@ -46,15 +53,19 @@ export async function promote(
   nodeId: string,
   method: PromoteMethod,
   operation: OperationContext,
-  isForStart = false,
+  { isForStart = false, isCompared }: PromoteOptions = {},
 ): Promise<FailoverOutcome> {
   await monitor.connect();
   const topology = await monitor.query(topologyId);
-  const promotion = planned(topology, nodeId, method);
+  const promotion = { ...planned(topology, nodeId, method), ...(isCompared && { overwrites: [] }) };
   try {
     const outcome = await carryOut(monitor, topology, promotion, operation, isForStart);
     // Whoever promotes a replica has been told what it lacks.
     const replaced = promotion.absent.map(({ id }) => id);
+    const stopped = topology.nodes.filter(
+      ({ id, container }) => replaced.includes(id) && container?.state === 'exited',
+    );
+    if (!isForStart) for (const node of stopped) await recordConsent(monitor, topology, node);
     await releaseHolds(monitor, topologyId, operation, { replaced });
     return outcome;
   } finally {

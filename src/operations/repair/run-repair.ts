@@ -27,13 +27,13 @@ import { containerOf, findNodeByName, observedRole } from '../../domain/topology
 import { userAction } from '../../domain/user-actions';
 import { deepEqual } from '../../domain/util/deep-equal';
 import type { NodeControl } from '../../monitor/roles';
-import { needPromotionFirst } from '../failover/keep-newest-copy';
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
 import { startNodes, unpauseNodes } from '../lifecycle';
 import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
+import { outdatedMasters } from '../newest-copy/plan-starts';
 import { explained } from '../node-handle';
 import { releaseHolds } from '../take-down/release-holds';
 import { renewCertificate } from '../tls/renew-certificate';
@@ -199,12 +199,19 @@ async function doStep(
     }
     case 'rebuild': {
       const ids = startableNodes(topology).map(({ id }) => id);
-      await startNodes(monitor, ids, operation);
+      for (const { what } of await startNodes(monitor, ids, operation)) remarks.push(what);
       await confirmStarted(monitor, ids, operation);
       return;
     }
-    case 'start':
-      await (step.how === 'start' ? startNodes : unpauseNodes)(monitor, [step.node.id], operation);
+    case 'start': {
+      const said = await (step.how === 'start' ? startNodes : unpauseNodes)(
+        monitor,
+        [step.node.id],
+        operation,
+      );
+      // Later steps change the roles that other remarks are about.
+      remarks.push(...said.filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
+    }
   }
 }
 
@@ -229,7 +236,7 @@ export async function prepareRepair(
       topology,
       await keyCounts(nodes, topology, slotsToCount(repair, topology)),
       repair.kind === 'fixAddress' ? await unfixableNetworks(engine, topology, repair.nodes) : [],
-      repair.kind === 'startNodes' ? await outdatedNodes(monitor, topology, repair.nodes) : [],
+      repair.kind === 'startNodes' ? await outdatedMasters(monitor, topology, repair.nodes) : [],
     );
     const refusal = await refusalForUnasked(monitor, topology, repair);
     const fitted = refusal ?? (await fitToSetup(monitor, topology, planned));
@@ -239,18 +246,6 @@ export async function prepareRepair(
   } finally {
     nodes.close();
   }
-}
-
-/** Those of the stopped nodes that would come back without their latest writes. @throws Failure */
-async function outdatedNodes(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  ids: readonly string[],
-): Promise<string[]> {
-  const outdated: string[] = [];
-  for (const node of topology.nodes.filter(({ id }) => ids.includes(id)))
-    if (await needPromotionFirst(monitor, [{ node, topology }])) outdated.push(node.id);
-  return outdated;
 }
 
 /** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */
@@ -326,7 +321,7 @@ async function takeOver(
     throw new Failure(
       text('{0} is still running and may be serving clients, so it is not replaced', way.fenced.name),
     );
-  return (await promote(monitor, topology.id, to.id, way.method, operation, isForStart)).remarks ?? [];
+  return (await promote(monitor, topology.id, to.id, way.method, operation, { isForStart })).remarks ?? [];
 }
 
 /** Connects a node's running container to a network. @throws Failure, Cancelled */

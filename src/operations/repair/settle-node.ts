@@ -1,7 +1,7 @@
 import { nameBefore } from '../../docker/container-row';
 import { listAllContainers, removeContainer } from '../../docker/containers';
 import { removeSetAside } from '../../docker/replace-container';
-import { stopServer } from '../../docker/start-server';
+import { stopServer } from '../../docker/stop-server';
 import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
@@ -43,7 +43,9 @@ export async function settleNode(
   const start = async (): Promise<void> => {
     await putBack(engine, old?.id ?? id, topology.origin === 'created' ? node : undefined, operation);
     await listed(monitor, node, old?.id ?? id);
-    remarks.push(...(await startNodes(monitor, [node.id], { ...operation, signal: NEVER })));
+    remarks.push(
+      ...(await startNodes(monitor, [node.id], { ...operation, signal: NEVER }, { comesBack: true })),
+    );
     await waitUntilLoaded(monitor, node, old?.id ?? id);
   };
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {

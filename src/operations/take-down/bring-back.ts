@@ -1,149 +1,311 @@
-import { inspectContainer } from '../../docker/containers';
-import { readTakeDownRecords, removeTakeDownRecord } from '../../docker/take-down-records';
+import { readTakeDownRecords } from '../../docker/take-down-records';
+import { PROMOTE } from '../../domain/failover/failover-plan';
 import { errorMessage } from '../../domain/failure';
-import { refuseLoss } from '../../domain/loss';
+import { type Step, stepsOf } from '../../domain/newest-copy/decision';
 import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { hasReached } from '../../domain/take-down/master-data';
-import { type StoppedMaster, stoppedMastersIn } from '../../domain/take-down/records';
+import { stoppedMastersIn, type TakeDownRecord } from '../../domain/take-down/records';
 import { namedBySentinels } from '../../domain/take-down/succession';
 import { text } from '../../domain/text';
-import { containerOf, isUp, observedRole } from '../../domain/topology';
+import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { isLoading, ServerError } from '../../redis/reply';
+import { planSafeStarts, type ShardPlan, type StartOptions } from '../newest-copy/plan-starts';
+import { backUpDoubtful, recordConsent } from '../newest-copy/safeguards';
 import { explained, isServerTrouble } from '../node-handle';
 import type { Remark } from '../remark';
 import { rest, settleAll } from '../wait';
-import { failsOverByItself, holdAtStart, holdReplica, postponeFailover } from './holds';
-import { readInfo } from './node-state';
+import { holdAtStart, holdReplica, postponeFailover } from './holds';
+import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { awaitReconnection, releaseHolds } from './release-holds';
-import {
-  type AfterStart,
-  afterFailover,
-  follow,
-  keepMaster,
-  lastMaster,
-  mastersIn,
-  startupOf,
-} from './roles-at-start';
+import { type AfterStart, afterFailover, follow, handBack, takeOver } from './roles-at-start';
 
 /** How long a server may take to respond after its start, and a master to be accepted again by the others. In ms. */
 const BACK_MS = 15_000;
 
+/** Starts or unpauses the containers of some nodes. */
+type Start = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
+
 /**
- * The counterpart of take-down.ts: lets stopped or paused nodes come back in such a way that no failover loses data.
- * @param start does it, and calls `started` after each group of nodes
+ * The counterpart of take-down.ts: lets stopped or paused nodes come back by the steps of domain/newest-copy. If the
+ * operation has no lock yet, it takes one only to change other nodes than these.
  * @throws LossRefused, Failure, Cancelled
  */
 export async function bringBack(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
-  start: (
-    returns: readonly Return[],
-    started: (ids: readonly string[]) => Promise<void>,
-  ) => Promise<Remark[]>,
+  start: Start,
+  options: StartOptions = {},
 ): Promise<Remark[]> {
-  const returns = await returnsOf(monitor, nodeIds);
-  const end = async (waitMs: number): Promise<Remark[]> =>
-    (await settleAll(returns.map((one) => one.end(operation, waitMs)))).flat();
-  let remarks: Remark[];
-  try {
-    for (const one of returns) await one.prepare(operation);
+  const engine = await monitor.connect();
+  const topologies = monitor.store.topologies.filter(({ nodes }) =>
+    nodes.some(({ id }) => nodeIds.includes(id)),
+  );
+  const returns = await settleAll(
+    topologies.map(
+      async (one) =>
+        new Return(monitor, one, nodeIds, await readTakeDownRecords(engine, one.id), operation, options),
+    ),
+  );
+  if (operation.withLock) {
+    for (const one of returns) {
+      if (!(await one.needsLock())) continue;
+      return operation.withLock(async (locked) => {
+        await monitor.relist();
+        return bringBack(monitor, nodeIds, locked, start, options);
+      });
+    }
+  }
+  const startAll = async (ids: readonly string[]): Promise<void> => {
+    if (ids.length === 0) return;
+    await start(ids, operation);
     // Not cancellable: a replica that has started has to be held back.
-    remarks = await start(
-      returns,
-      async (ids) => void (await settleAll(returns.map((one) => one.started(ids)))),
-    );
+    await settleAll(returns.map((one) => one.started(ids)));
+  };
+  const end = async (waitMs: number): Promise<Remark[]> =>
+    (await settleAll(returns.map((one) => one.end(waitMs)))).flat();
+  try {
+    if (!operation.withLock) for (const one of returns) await one.plan();
+    for (const one of returns) await one.prepare();
+    const first = returns.flatMap((one) => one.first);
+    await startAll(first);
+    const voters = returns.flatMap((one) => one.voters).filter((id) => !first.includes(id));
+    await startAll(voters);
+    for (const one of returns) await one.settleRoles();
+    // A sentinel exits if it cannot resolve the name of a master that was still stopped.
+    const isDone = (id: string): boolean =>
+      first.includes(id) ||
+      (voters.includes(id) && monitor.store.findNode(id)?.node.container?.state === 'running');
+    for (const one of returns) await one.startReplaced(startAll);
+    const replaced = returns.flatMap((one) => one.replaced);
+    await startAll(nodeIds.filter((id) => !isDone(id) && !replaced.includes(id)));
+    for (const one of returns) await one.finishRoles();
   } catch (error) {
     if (!(error instanceof LockLost))
       await end(0).catch((failed: unknown) => monitor.log.warn(`releasing holds: ${errorMessage(failed)}`));
     throw error;
   }
-  return [...remarks, ...(await end(BACK_MS))];
+  return end(BACK_MS);
 }
 
-/** Whether bringing nodes back may change others, and so needs their topology's lock. @throws Failure */
-export const changesOthers = async (monitor: NodeControl, nodeIds: readonly string[]): Promise<boolean> =>
-  (await returnsOf(monitor, nodeIds)).some((one) => one.changesOthers);
-
-const returnsOf = (monitor: NodeControl, nodeIds: readonly string[]): Promise<Return[]> =>
-  settleAll(
-    monitor.store.topologies
-      .filter(({ nodes }) => nodes.some(({ id }) => nodeIds.includes(id)))
-      .map((topology) => Return.of(monitor, topology, nodeIds)),
-  );
+/** The steps that change no node but those that start. */
+const HARMLESS: readonly Step['kind'][] = ['startFirst', 'secondMaster', 'follow', 'backUp'];
 
 /** What {@link bringBack} does in one topology. */
 class Return {
   readonly #afterStart: AfterStart[] = [];
-  /** The id of the last master, if its role or that of another node has to be corrected. */
-  #master: string | undefined;
+  readonly #remarks: Remark[] = [];
+  readonly #starting: readonly NodeSnapshot[];
+  #plans: readonly ShardPlan[] = [];
+  #hasRecords: boolean;
+  /** The node that we have made the master of a Sentinel topology. */
+  #promoted: NodeSnapshot | undefined;
 
-  private constructor(
+  constructor(
     private readonly monitor: NodeControl,
     private readonly topology: TopologySnapshot,
-    private readonly starting: readonly NodeSnapshot[],
-    private readonly stops: readonly StoppedMaster[],
-    private hasRecords: boolean,
-  ) {}
-
-  /** Changes nothing. @param nodeIds stopped nodes, or paused ones @throws Failure */
-  static async of(
-    monitor: NodeControl,
-    topology: TopologySnapshot,
-    nodeIds: readonly string[],
-  ): Promise<Return> {
-    const engine = await monitor.connect();
-    const records = await readTakeDownRecords(engine, topology.id);
-    const stops: StoppedMaster[] = [];
-    for (const stop of stoppedMastersIn(records)) {
-      const container = topology.nodes.find(({ id }) => id === stop.node)?.container;
-      const { State } = container?.state === 'exited' ? await inspectContainer(engine, container.id) : {};
-      // A container that was removed or created again has left its volume as it was.
-      if (State ? State.StartedAt === stop.startedAt : (container?.state ?? 'created') === 'created')
-        stops.push(stop);
-    }
-    const starting = topology.nodes.filter(({ id }) => nodeIds.includes(id));
-    return new Return(monitor, topology, starting, stops, records.length > 0);
+    private readonly nodeIds: readonly string[],
+    private readonly records: readonly TakeDownRecord[],
+    private readonly operation: OperationContext,
+    private readonly options: StartOptions,
+  ) {
+    this.#starting = topology.nodes.filter(({ id }) => nodeIds.includes(id));
+    this.#hasRecords = records.length > 0;
   }
 
-  /** Whether it may change other nodes than those that start, and so needs the topology's lock. */
-  get changesOthers(): boolean {
-    return this.hasRecords || this.#watched().length > 0;
+  get #steps(): Step[] {
+    return this.#plans.flatMap(({ steps }) => steps);
   }
 
-  /** Ids of the masters that have to respond before their replicas start. */
+  /** Ids of the masters that have to respond before other nodes start. */
   get first(): string[] {
-    const masters = this.#master === undefined ? this.stops.map(({ node }) => node) : [this.#master];
-    return masters.filter((id) => this.#isStarting(id) && !this.isUnsaved(id));
+    return stepsOf(this.#steps, 'startFirst').map(({ node }) => node);
   }
 
-  /** Whether a node's files lack writes although it exited cleanly. */
-  isUnsaved(nodeId: string): boolean {
-    return this.stops.some(({ node, isUnsaved }) => node === nodeId && isUnsaved);
+  /** Ids of the nodes that have to run before a promotion, because they would otherwise not learn of it. */
+  get voters(): string[] {
+    const promoting = this.#plans.filter(({ steps }) => stepsOf(steps, 'promote').length > 0);
+    // A cluster replica can take over by itself, but an old master first has to hear that it was replaced.
+    const needsVoters = promoting.some(
+      ({ reader, steps }) =>
+        this.topology.shape !== 'cluster' ||
+        stepsOf(steps, 'promote').some(({ node }) => reader.member(node).masterUntil),
+    );
+    const inShards = promoting.flatMap(({ reader }) => reader.shard.nodes.map(({ id }) => id));
+    return needsVoters ? this.#starting.map(({ id }) => id).filter((id) => !inShards.includes(id)) : [];
   }
 
-  /** Runs before the nodes start. @throws LossRefused, Failure, Cancelled */
-  async prepare(operation: OperationContext): Promise<void> {
-    const { monitor, topology } = this;
-    if (topology.shape === 'cluster' || topology.exercise) await this.#refuseOverwrite(operation);
-    else await this.#settleRoles(operation);
-    for (const replica of await this.#toHold(operation)) {
-      await holdAtStart(monitor, topology, replica);
-      this.#afterStart.unshift([replica.id, () => holdReplica(monitor, topology, replica)]);
-      this.hasRecords = true;
+  /** Changes nothing. If no lock is needed, the start is planned afterwards. @throws LossRefused, Failure, Cancelled */
+  async needsLock(): Promise<boolean> {
+    if (this.records.some(({ kind }) => kind !== 'consent') || (await this.#isAwaited())) return true;
+    await this.plan();
+    return this.#steps.some(({ kind }) => !HARMLESS.includes(kind));
+  }
+
+  /** A master returns either as the one that the sentinels wait for, or as a replica of its successor. */
+  async plan(): Promise<void> {
+    const { monitor, operation, options } = this;
+    const { id } = this.topology;
+    const isAwaited = !operation.withLock && (await this.#isAwaited());
+    if (isAwaited) {
+      await operation.proveLock?.();
+      this.#hasRecords = true;
+      await postponeFailover(monitor, await monitor.query(id));
+    }
+    // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
+    const resume = isAwaited ? () => releaseHolds(monitor, id, operation) : undefined;
+    if (this.#watched().length > 0) await afterFailover(monitor, id, operation.signal, resume);
+    this.#plans = await planSafeStarts(monitor, id, this.nodeIds, operation, options);
+  }
+
+  /** Runs before any node starts. @throws LossRefused, Failure, Cancelled */
+  async prepare(): Promise<void> {
+    const { monitor, operation } = this;
+    for (const { reader, steps } of this.options.isFault ? [] : this.#plans) {
+      const { topology } = reader;
+      this.#remarks.push(
+        ...(await backUpDoubtful(monitor, reader, steps, operation).finally(() => reader.close())),
+      );
+      for (const { node } of stepsOf(steps, 'giveUp'))
+        await recordConsent(monitor, topology, reader.node(node));
+      for (const replica of stepsOf(steps, 'hold').map(({ node }) => reader.node(node))) {
+        await operation.proveLock?.();
+        this.#hasRecords = true;
+        const hold = () => holdReplica(monitor, topology, replica);
+        if (this.nodeIds.includes(replica.id)) {
+          await holdAtStart(monitor, topology, replica);
+          this.#afterStart.push([replica.id, hold]);
+        } else await hold();
+      }
+    }
+    // A server rejects PING until it has loaded its data.
+    for (const { node } of [...stepsOf(this.#steps, 'keepMaster'), ...stepsOf(this.#steps, 'promote')])
+      this.#afterStart.push([node, async () => (await monitor.connectionTo(node)).run(['PING'])]);
+  }
+
+  /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
+  async settleRoles(): Promise<void> {
+    const { monitor, operation } = this;
+    const { id, exercise } = this.topology;
+    for (const { reader, steps } of this.#plans) {
+      let elected: NodeSnapshot | undefined;
+      for (const step of steps) {
+        const node = reader.node(step.node);
+        if (step.kind === 'keepMaster') {
+          await operation.proveLock?.();
+          await (await monitor.connectionTo(node.id)).run(PROMOTE);
+        } else if (step.kind === 'promote') {
+          const old = reader.node(step.other);
+          elected = await takeOver(monitor, id, node, old, operation);
+          if (this.topology.shape === 'sentinel') this.#promoted = elected;
+          const what = text(
+            '{0} lost data that its replicas still have, so {1} is now master',
+            old.name,
+            elected.name,
+          );
+          if (stepsOf(steps, 'handOver').length === 0) this.#remarks.push({ node: old.id, what });
+        } else if (step.kind === 'follow') {
+          // An exercise is about what the servers do by themselves.
+          if (exercise && !elected) continue;
+          this.#afterStart.push(
+            ...(await follow(monitor, reader.topology, node, elected ?? reader.node(step.other), operation)),
+          );
+        } else if (step.kind === 'secondMaster' && (!exercise || isUp(reader.node(step.other)))) {
+          const what = text(
+            '{0} is now a second master in addition to {1}. Compare their data, and make one a replica of the other (REPLICAOF).',
+            node.name,
+            reader.node(step.other).name,
+          );
+          this.#remarks.push({ node: node.id, what });
+        }
+      }
     }
   }
 
   /** Runs right after some of the nodes were started. @throws Failure, Cancelled */
   async started(nodeIds: readonly string[]): Promise<void> {
     const isAwaited = (id: string): boolean =>
-      this.hasRecords || this.#afterStart.some(([one]) => one === id);
-    const nodes = this.starting.filter(({ id }) => nodeIds.includes(id) && isAwaited(id));
+      this.#hasRecords ||
+      [...this.first, ...this.voters].includes(id) ||
+      this.#afterStart.some(([one]) => one === id);
+    const nodes = this.#starting.filter(({ id }) => nodeIds.includes(id) && isAwaited(id));
     await settleAll(nodes.map((node) => this.#greet(node)));
-    const isFirst = this.#master !== undefined && nodeIds.includes(this.#master) && this.starting.length > 1;
+    const isFirst = this.first.some((id) => nodeIds.includes(id)) && this.#starting.length > 1;
     if (isFirst && this.topology.origin === 'discovered') await this.#awaitSentinels();
+  }
+
+  /** Ids of the starting nodes that sentinels may still take for their master, although we have promoted another. */
+  get replaced(): string[] {
+    const ids = this.#promoted ? stepsOf(this.#steps, 'promote').map(({ other }) => other) : [];
+    return ids.filter((id) => this.nodeIds.includes(id));
+  }
+
+  /** @throws Failure, Cancelled */
+  async startReplaced(start: (nodeIds: readonly string[]) => Promise<void>): Promise<void> {
+    if (this.#promoted)
+      await withoutMisledSentinels(this.monitor, this.topology.id, this.#promoted, () =>
+        start(this.replaced),
+      );
+  }
+
+  /** Runs when all nodes have started. @throws Cancelled, LockLost */
+  async finishRoles(): Promise<void> {
+    const master = this.#promoted;
+    const misled = master && (await informSentinels(this.monitor, this.topology.id, master, this.operation));
+    if (misled) this.#remarks.push({ node: master.id, what: misled });
+    for (const { reader, steps } of this.#plans)
+      for (const { node, other } of stepsOf(steps, 'handOver')) {
+        const what = await handBack(
+          this.monitor,
+          this.topology.id,
+          reader.node(node),
+          reader.node(other),
+          this.operation,
+        );
+        this.#remarks.push({ node: other, what });
+      }
+  }
+
+  /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
+  async end(waitMs: number): Promise<Remark[]> {
+    // Unpausing takes no lock, so the holds may be those of an operation that is under way.
+    if (!this.#hasRecords || (this.#starting.every(isUp) && stoppedMastersIn(this.records).length === 0))
+      return this.#remarks;
+    const staysDown = this.#plans.some(({ reader: { shard } }) =>
+      shard.nodes.some((node) => node.id === shard.named && !isUp(node) && !this.nodeIds.includes(node.id)),
+    );
+    const held = await releaseHolds(this.monitor, this.topology.id, this.operation, {
+      waitMs: staysDown ? 0 : waitMs,
+    });
+    return [...this.#remarks, ...held];
+  }
+
+  /** Whether the sentinels still take one of the starting nodes for their master. */
+  async #isAwaited(): Promise<boolean> {
+    const watched = this.#watched();
+    const named =
+      watched.length > 0 ? namedBySentinels(await this.monitor.query(this.topology.id)) : undefined;
+    return watched.some(({ id }) => id === named?.id);
+  }
+
+  /** The data nodes that were stopped on purpose, while sentinels and other data nodes went on. A crash stays one. */
+  #watched(): NodeSnapshot[] {
+    const { nodes, shape, exercise } = this.topology;
+    const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
+    const up = nodes.filter(isUp);
+    // An exercise is about what the sentinels do by themselves.
+    if (
+      shape !== 'sentinel' ||
+      exercise ||
+      this.options.isFault ||
+      !up.some(isSentinel) ||
+      up.every(isSentinel)
+    )
+      return [];
+    return this.#starting.filter(
+      (node) => !isSentinel(node) && /^Exited \(0\)/.test(node.container?.status ?? ''),
+    );
   }
 
   /** The next container may get the master's previous address, where sentinels that are still trying it would find that one. */
@@ -151,7 +313,7 @@ class Return {
     const { monitor } = this;
     const now = await monitor.query(this.topology.id);
     const { nodes } = now;
-    if (namedBySentinels(now)?.id !== this.#master) return;
+    if (!this.first.includes(namedBySentinels(now)?.id ?? '')) return;
     await settleAll(
       nodes.map(async (node) => {
         const [view] = node.answer.kind === 'sentinel' ? node.answer.views : [];
@@ -182,103 +344,5 @@ class Return {
         if (acts.length === 0) return;
         throw explained(text('{0} was started, but its role could not be set', node.name), error);
       }
-  }
-
-  /** Runs at the end, whatever happened. @returns remarks on replicas that stay held back @throws Failure */
-  async end(operation: OperationContext, waitMs: number): Promise<Remark[]> {
-    // Unpausing takes no lock, so the holds may be those of an operation that is under way.
-    if (!this.hasRecords || (this.starting.every(isUp) && this.stops.length === 0)) return [];
-    const isBack = this.stops.every(({ node }) => this.#isStarting(node));
-    return releaseHolds(this.monitor, this.topology.id, operation, { waitMs: isBack ? waitMs : 0 });
-  }
-
-  #isStarting(nodeId: string): boolean {
-    return this.starting.some(({ id }) => id === nodeId);
-  }
-
-  /** The data nodes that were stopped on purpose, while sentinels and other data nodes went on. A crash stays one. */
-  #watched(): NodeSnapshot[] {
-    const { nodes, shape, exercise } = this.topology;
-    const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
-    const up = nodes.filter(isUp);
-    // An exercise is about what the sentinels do by themselves.
-    if (shape !== 'sentinel' || exercise || !up.some(isSentinel) || up.every(isSentinel)) return [];
-    return this.starting.filter(
-      (node) => !isSentinel(node) && /^Exited \(0\)/.test(node.container?.status ?? ''),
-    );
-  }
-
-  /** A master returns either as the one that the sentinels wait for, or as a replica of its successor. */
-  async #settleRoles(operation: OperationContext): Promise<void> {
-    const { monitor, stops } = this;
-    const watched = this.#watched();
-    const isPlain = this.topology.origin === 'created' && watched.length + stops.length === 0;
-    const stopped = this.starting.filter(
-      (node) => node.intended !== 'sentinel' && node.container && !isUp(node),
-    );
-    if (isPlain || stopped.length === 0) return;
-    let now = await monitor.query(this.topology.id);
-    const isAwaited = watched.some(({ id }) => id === namedBySentinels(now)?.id);
-    if (isAwaited) {
-      await operation.proveLock?.();
-      this.hasRecords = true;
-      await postponeFailover(monitor, now);
-    }
-    // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const resume = isAwaited ? () => releaseHolds(monitor, now.id, operation) : undefined;
-    if (watched.length > 0) now = await afterFailover(monitor, now.id, operation.signal, resume);
-    const master = await lastMaster(monitor, now, stops);
-    const ids = stopped.map(({ id }) => id);
-    if (master) this.#afterStart.push(...(await keepMaster(monitor, now, master, ids, operation)));
-    await this.#refuseOverwrite(operation);
-    if (!master) return;
-    this.#master = master.id;
-    const stop = stops.find(({ node }) => node === master.id);
-    // Without sentinels, nobody would discard the data of an old master, so that is left to the user.
-    const isFollower = ({ id }: NodeSnapshot): boolean =>
-      now.shape === 'sentinel'
-        ? stop !== undefined || ids.includes(master.id) || watched.some((node) => node.id === id)
-        : stop?.complete.includes(id) === true;
-    for (const node of stopped.filter((one) => one.id !== master.id && isFollower(one)))
-      if (!(await startupOf(monitor, node)).follows)
-        this.#afterStart.push(...(await follow(monitor, now, node, master, operation)));
-  }
-
-  /** A replica that we could not hold back may have been promoted. The old master would copy its data. */
-  async #refuseOverwrite(operation: OperationContext): Promise<void> {
-    const { monitor } = this;
-    for (const stop of this.stops.filter(({ node }) => this.#isStarting(node))) {
-      const { nodes } = await monitor.query(this.topology.id);
-      const master = nodes.find(({ id }) => id === stop.node);
-      const successor = nodes.find((one) => stop.lagging.includes(one.id) && observedRole(one) === 'master');
-      if (!master || !successor) continue;
-      // Without the ids to tell, it may have copied a complete replica that was master in between.
-      if (hasReached(await readInfo(monitor, successor), stop.position) ?? stop.complete.length > 0) continue;
-      const loss = text(
-        '{0} has replaced {1} without having received its last writes. They are lost when {1} starts and copies its data.',
-        successor.name,
-        master.name,
-      );
-      const next = text(
-        'To keep them, copy the data folder out of the container {0} with docker cp first. You can import it into another topology.',
-        containerOf(master).name,
-      );
-      refuseLoss(operation, [loss], next);
-      await removeTakeDownRecord(await monitor.connect(), stop);
-    }
-  }
-
-  /** The replicas that start without the writes of a master that stays down, and has not been replaced. */
-  async #toHold({ acceptLoss }: OperationContext): Promise<NodeSnapshot[]> {
-    const open = this.stops.filter(
-      ({ node, lagging }) => !this.#isStarting(node) && lagging.some((id) => this.#isStarting(id)),
-    );
-    if (open.length === 0 || acceptLoss || !failsOverByItself(this.topology)) return [];
-    const masters = mastersIn(await this.monitor.query(this.topology.id));
-    const isMaster = (id: string): boolean => masters.includes(id);
-    const ids = open.flatMap(({ complete, lagging }) =>
-      [...complete, ...lagging].some(isMaster) ? [] : lagging,
-    );
-    return this.starting.filter(({ id }) => ids.includes(id));
   }
 }

@@ -1,23 +1,24 @@
 import { inspectContainer } from '../../docker/containers';
-import { readTakeDownRecords, writeTakeDownRecord } from '../../docker/take-down-records';
+import { writeTakeDownRecord } from '../../docker/take-down-records';
 import { DROP_CLIENTS, HOLD_MS, type NodeRef, replicaOfCommand } from '../../domain/failover/failover-plan';
 import { newMasterRef } from '../../domain/failover/master-address';
-import { failingOver, shardFor } from '../../domain/failover/plan-failover';
+import { failingOver } from '../../domain/failover/plan-failover';
 import { errorMessage } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import { refuseLoss } from '../../domain/loss';
+import { type Plan, stepsOf } from '../../domain/newest-copy/decision';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import type { Persistence } from '../../domain/spec';
 import { failsToAppend, keysIn, positionIn } from '../../domain/take-down/master-data';
-import { stoppedMastersIn } from '../../domain/take-down/records';
-import { detectionMs, knowsOpenSlots, namedBySentinels } from '../../domain/take-down/succession';
+import { detectionMs, knowsOpenSlots } from '../../domain/take-down/succession';
 import { type Text, text } from '../../domain/text';
 import { containerOf, isUp, observedRole, sentinelsMaster } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
+import { shardsOf } from '../newest-copy/find-shards';
+import { recordConsent } from '../newest-copy/safeguards';
+import { ShardReader } from '../newest-copy/shard-reader';
 import { explained } from '../node-handle';
-import { persistenceOf } from '../persistence';
 import { NotYet, rest, settleAll, waitUntil } from '../wait';
 import type { LastState } from './confirm-data';
 import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from './holds';
@@ -25,7 +26,6 @@ import type { Info } from './node-state';
 import type { Policy } from './policy';
 import { QuietServer } from './quiet-server';
 import { startupOf } from './roles-at-start';
-import { type SortedReplicas, sortReplicas } from './sort-replicas';
 
 /** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
 const NEAR_MS = 2000;
@@ -47,9 +47,10 @@ export class MasterGuard {
   readonly #replicas: readonly NodeSnapshot[];
   /** Ids of the replicas that cannot be promoted. */
   readonly #held = new Set<string>();
-  #persistence: Persistence = 'none';
+  readonly #reader: ShardReader;
+  #keepsData = false;
   #isPostponed = false;
-  #sorted: SortedReplicas = { complete: [], lagging: [] };
+  #plan: Plan = { steps: [], losses: [] };
   #last: LastState | undefined;
 
   constructor(
@@ -60,7 +61,9 @@ export class MasterGuard {
     private readonly operation: OperationContext,
   ) {
     this.#server = new QuietServer(monitor, node, policy.saves === true);
-    this.#replicas = shardFor(topology, node.id)?.replicas.filter(({ container }) => container) ?? [];
+    const [shard = { nodes: [node], named: undefined }] = shardsOf(topology, [node.id]);
+    this.#reader = new ShardReader(monitor, topology, shard, operation);
+    this.#replicas = shard.nodes.filter((one) => observedRole(one) !== 'master');
   }
 
   /** What it had when it stopped; undefined if it keeps nothing, or has not stopped. */
@@ -76,7 +79,8 @@ export class MasterGuard {
   /** For a master that stays down: says so if no failover will follow although it has replicas. */
   get withoutSuccessor(): Text | undefined {
     const staying = this.#replicas.filter((replica) => this.#staysUp(replica));
-    const isStuck = failsOverByItself(this.topology) && staying.length > 0;
+    const isAnyLeft = this.topology.nodes.some((one) => isUp(one) && this.#staysUp(one));
+    const isStuck = failsOverByItself(this.topology) && staying.length > 0 && isAnyLeft;
     // Those that respond are held back, which the result says.
     if (!isStuck || this.#successors().length > 0 || staying.some(observedRole)) return undefined;
     return text('No replica of {0} is responding, so no failover follows', this.node.name);
@@ -85,19 +89,20 @@ export class MasterGuard {
   /** Leaves it with paused writes, and with no replica that could be promoted without them. @throws Failure, Cancelled */
   async prepare(): Promise<void> {
     const { monitor, topology, node, policy, operation } = this;
-    this.#persistence = policy.saves ? 'rdb' : await persistenceOf(monitor, { node, topology });
+    this.#keepsData = policy.saves || (await this.#reader.keepsData(node));
     const info = await this.#server.info();
     // If this process died, impatient sentinels would replace the paused master, which would then accept writes again.
     const areImpatient = (detectionMs(topology) ?? Number.POSITIVE_INFINITY) < PATIENT_MS;
-    if ((policy.comesBack || areImpatient) && topology.shape === 'sentinel' && this.#replicas.some(isUp)) {
+    const postpones = (policy.comesBack || areImpatient) && !policy.isFault;
+    if (postpones && topology.shape === 'sentinel' && this.#replicas.some(isUp)) {
       await operation.proveLock?.();
       this.#isPostponed = (await postponeFailover(monitor, topology)) && policy.comesBack;
     }
     // Sentinels take a paused master for down, so the first round comes before the pause.
-    await this.#holdLagging(info, NEAR_MS, false);
+    await this.#holdLagging(NEAR_MS, false);
     for (;;) {
       await this.#pause();
-      if (!(await this.#holdLagging(await this.#server.info(), CAUGHT_UP_MS, true))) break;
+      if (!(await this.#holdLagging(CAUGHT_UP_MS, true))) break;
     }
     if (info.get('aof_enabled') === '1' && !failsToAppend(info)) await this.#server.makeLoadable();
     if (policy.saves) await this.#save();
@@ -105,16 +110,16 @@ export class MasterGuard {
 
   /** The last step before it is stopped. @throws Failure, Cancelled */
   async beforeStop(): Promise<void> {
+    const wasPaused = this.#server.isPaused;
     let info = await this.#server.info();
     // If this process stood still, the pause may have expired.
     if (this.policy.saves && info.get('rdb_changes_since_last_save') !== '0') {
       await this.#save();
       info = await this.#server.info();
     }
-    this.#refuseLossOfMemory(info);
+    await this.#refuseLossOfMemory(info, wasPaused);
     await this.#record(info);
-    if (this.#persistence !== 'none')
-      this.#last = { info, wasPaused: false, complete: this.#sorted.complete };
+    if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust') };
   }
 
   /** Call as soon as it has stopped. */
@@ -155,7 +160,7 @@ export class MasterGuard {
 
   /** The replicas that could replace it without a loss. */
   #successors(): NodeSnapshot[] {
-    return this.#sorted.complete.filter((replica) => this.#staysUp(replica) && this.#knowsSlots(replica));
+    return this.#nodesTo('trust').filter((replica) => this.#staysUp(replica) && this.#knowsSlots(replica));
   }
 
   #staysUp({ id }: NodeSnapshot): boolean {
@@ -167,18 +172,15 @@ export class MasterGuard {
   }
 
   /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
-  async #holdLagging(info: Info, waitMs: number, isPaused: boolean): Promise<boolean> {
-    const { monitor, topology, node, policy, operation } = this;
-    const sort = (ms: number): Promise<SortedReplicas> =>
-      sortReplicas(monitor, node, info, this.#replicas, ms, operation.signal);
-    this.#sorted = await sort(waitMs);
-    const isNeeded = !policy.comesBack && this.#sorted.complete.length === 0;
+  async #holdLagging(waitMs: number, isPaused: boolean): Promise<boolean> {
+    const { topology, node, policy, operation } = this;
+    await this.#decide(waitMs);
+    const isNeeded = !policy.comesBack && this.#nodesTo('trust').length === 0;
     if (isNeeded && !isPaused && this.#replicas.some((one) => this.#staysUp(one) && isUp(one))) {
       operation.step(text('Waiting for a replica of {0} to catch up', node.name));
-      this.#sorted = await sort(SYNCED_MS);
+      await this.#decide(SYNCED_MS);
     }
-    if (!failsOverByItself(topology) || this.#isGivenUp()) return false;
-    const unfit = this.#unfit().filter((one) => observedRole(one) === 'replica' && !this.#held.has(one.id));
+    const unfit = this.#nodesTo('hold').filter(({ id }) => !this.#held.has(id));
     if (unfit.length === 0) return false;
     await operation.proveLock?.();
     const losses = await settleAll(unfit.map((replica) => this.#hold(replica)));
@@ -189,17 +191,21 @@ export class MasterGuard {
     return true;
   }
 
-  /** The replicas with which a failover would lose data. */
-  #unfit(): NodeSnapshot[] {
-    const { complete, lagging } = this.#sorted;
-    return [...lagging, ...complete.filter((replica) => !this.#knowsSlots(replica))];
+  async #decide(catchUpMs: number): Promise<void> {
+    const { alsoDown: nodes = [this.node.id], comesBack, saves } = this.policy;
+    const action = {
+      kind: 'stop',
+      nodes,
+      comesBack,
+      acceptsLoss: this.operation.acceptLoss === true,
+    } as const;
+    // If it keeps its data, the worst that a comparison could prevent is a hold.
+    const options = { catchUpMs, saves, isUrgent: this.#keepsData };
+    this.#plan = await this.#reader.plan(action, options).finally(() => this.#reader.close());
   }
 
-  /** Whether holding replicas back would keep nothing that the user wants kept, and only prevent the failover. */
-  #isGivenUp(): boolean {
-    const { policy, operation } = this;
-    if (policy.comesBack || this.#successors().length > 0) return false;
-    return this.#persistence === 'none' ? this.#sorted.complete.length === 0 : operation.acceptLoss === true;
+  #nodesTo(kind: 'trust' | 'hold' | 'giveUp'): NodeSnapshot[] {
+    return stepsOf(this.#plan.steps, kind).map(({ node }) => this.#reader.node(node));
   }
 
   /** @returns the loss that is possible because it cannot be held */
@@ -234,11 +240,12 @@ export class MasterGuard {
   }
 
   /** Checked while writes are paused, because a client may have written since the user was asked. */
-  #refuseLossOfMemory(info: Info): void {
+  async #refuseLossOfMemory(info: Info, wasPaused: boolean): Promise<void> {
     const { node, policy, operation } = this;
     const keys = keysIn(info);
-    if (this.#persistence !== 'none' || keys === 0 || policy.mayLoseData?.includes(node.id)) return;
-    if (this.#sorted.complete.length > 0) return;
+    if (this.#keepsData || policy.mayLoseData?.includes(node.id)) return;
+    if (!wasPaused) await this.#decide(CAUGHT_UP_MS);
+    if (!this.#plan.losses.some((loss) => loss.node === node.id)) return;
     const loss = text(
       '{0} keeps no data on disk, and no replica has all of its writes, so data would be lost (keys: {1}).',
       node.name,
@@ -247,15 +254,21 @@ export class MasterGuard {
     refuseLoss(operation, [loss], text('It is still running. Back up its data, or let a replica catch up.'));
   }
 
-  /** Tells a later start what to watch out for. */
+  /** Keeps what neither its files nor its log will show. */
   async #record(info: Info): Promise<void> {
     const { monitor, topology, node, operation } = this;
+    const givenUp = this.#nodesTo('giveUp');
+    for (const one of givenUp) await recordConsent(monitor, topology, one);
     const isUnsaved = failsToAppend(info);
-    const startsAsReplica = await this.#startsAsReplica();
-    const isGuarded =
-      startsAsReplica || (failsOverByItself(topology) && !this.#isGivenUp() && keysIn(info) > 0);
-    const lagging = isGuarded ? [...this.#unfit(), ...(await this.#forgetful())] : [];
-    if ((lagging.length === 0 && !isUnsaved && !startsAsReplica) || (await this.#isOutdated())) return;
+    const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
+    const isWanted =
+      this.#successors().length > 0 || (this.#keepsData && (this.policy.comesBack || !operation.acceptLoss));
+    const isGuarded = failsOverByItself(topology) && isWanted && keysIn(info) > 0;
+    // The files of a stopped replica show what it has, but not that slots are open.
+    const lagging = isGuarded
+      ? this.#replicas.filter((one) => !complete.includes(one) && (isUp(one) || !this.#knowsSlots(one)))
+      : [];
+    if (lagging.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;
     const engine = await monitor.connect();
     const { State } = await inspectContainer(engine, containerOf(node).id, operation.signal);
     await writeTakeDownRecord(engine, topology, {
@@ -264,7 +277,7 @@ export class MasterGuard {
       node: node.id,
       startedAt: State.StartedAt,
       position: positionIn(info),
-      complete: this.#sorted.complete.filter((one) => !lagging.includes(one)).map(({ id }) => id),
+      complete: complete.map(({ id }) => id),
       lagging: lagging.map(({ id }) => id),
       hasOpenSlots: this.#replicas.some((replica) => !this.#knowsSlots(replica)),
       isUnsaved,
@@ -274,25 +287,7 @@ export class MasterGuard {
   /** Our own nodes save their roles. */
   async #startsAsReplica(): Promise<boolean> {
     const { origin, shape } = this.topology;
-    if (origin === 'created' || shape === 'cluster' || this.#persistence === 'none') return false;
+    if (origin === 'created' || shape === 'cluster' || !this.#keepsData) return false;
     return (await startupOf(this.monitor, this.node)).follows !== undefined;
-  }
-
-  /** Whether it is only a master because it was started without the newer data of the real one. */
-  async #isOutdated(): Promise<boolean> {
-    const { monitor, topology, node } = this;
-    const named = namedBySentinels(topology);
-    if (named) return named.id !== node.id;
-    const stops = stoppedMastersIn(await readTakeDownRecords(await monitor.connect(), topology.id));
-    return stops.some(({ lagging }) => lagging.includes(node.id));
-  }
-
-  /** The complete replicas that stop too, and will start with less than their master. */
-  async #forgetful(): Promise<NodeSnapshot[]> {
-    const { monitor, topology } = this;
-    if (this.#persistence === 'none' || topology.origin === 'created') return [];
-    const stopping = this.#sorted.complete.filter((replica) => !this.#staysUp(replica));
-    const kept = await settleAll(stopping.map((node) => persistenceOf(monitor, { node, topology })));
-    return stopping.filter((_, i) => kept[i] === 'none');
   }
 }

@@ -62,6 +62,12 @@ export async function releaseHolds(
     );
     for (const stop of stops)
       if (replaced.includes(stop.node) || isOver(stop, topology)) await removeTakeDownRecord(engine, stop);
+    for (const consent of records.filter(({ kind }) => kind === 'consent')) {
+      const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find(
+        ({ id }) => id === consent.node,
+      );
+      if (!node || isUp(node)) await removeTakeDownRecord(engine, consent);
+    }
     if (left.flat().length === 0 || Date.now() >= end || operation.signal.aborted) return left.flat();
   }
 }

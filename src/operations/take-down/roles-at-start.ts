@@ -4,33 +4,29 @@ import {
   DROP_CLIENTS,
   type NodeRef,
   nodeRef,
-  PROMOTE,
+  type Promotion,
   replicaOfCommand,
 } from '../../domain/failover/failover-plan';
 import { newMasterRef } from '../../domain/failover/master-address';
-import { failingOver } from '../../domain/failover/plan-failover';
+import { failingOver, promotions, shardFor } from '../../domain/failover/plan-failover';
+import { errorMessage, Failure } from '../../domain/failure';
 import { sentinelViews } from '../../domain/health/node-health';
-import { refuseLoss } from '../../domain/loss';
-import type { OperationContext } from '../../domain/operation-context';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import type { StoppedMaster } from '../../domain/take-down/records';
 import { namedBySentinels } from '../../domain/take-down/succession';
-import { text } from '../../domain/text';
-import {
-  containerOf,
-  findNodeByName,
-  isUp,
-  masterOf,
-  nodeAt,
-  observedRole,
-  rootMaster,
-  sentinelsMaster,
-} from '../../domain/topology';
+import { type Text, text } from '../../domain/text';
+import { containerOf, findNodeByName, nodeAt, selfPeer, sentinelsMaster } from '../../domain/topology';
+import { userAction } from '../../domain/user-actions';
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
+import { promote } from '../failover/promote';
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
+import { runFailover } from '../failover/run-failover';
 import { StepLog } from '../failover/switch-roles';
-import { NotYet, settleAll, waitUntil } from '../wait';
+import { isServerTrouble } from '../node-handle';
+import { readSettings } from '../server-settings';
+import { NotYet, waitUntil } from '../wait';
+import { readInfo } from './node-state';
 
 /** What to send to a node as soon as it has loaded its data. */
 export type AfterStart = readonly [nodeId: string, act: () => Promise<unknown>];
@@ -81,69 +77,89 @@ export const startupOf = async (monitor: NodeControl, node: NodeSnapshot): Promi
   readStartup(await monitor.connect(), containerOf(node).id);
 
 /**
- * The node that was master last, outside a cluster; undefined if nothing tells. Sentinels may have forgotten their
- * failover, so the record of a stop counts first.
- * @throws Failure
+ * Promotes a node that has more data than the stopped master.
+ * @returns the new master, which is another node if that was elected meanwhile
+ * @throws LossRefused, Failure, Cancelled
  */
-export async function lastMaster(
+export async function takeOver(
   monitor: NodeControl,
-  topology: TopologySnapshot,
-  stops: readonly StoppedMaster[],
-): Promise<NodeSnapshot | undefined> {
-  const { nodes, origin } = topology;
-  const present = sentinelsMaster(topology);
-  if (present) return present;
-  const stop = stops.find(({ complete }) => !mastersIn(topology).some((id) => complete.includes(id)));
-  const known = nodes.find(({ id }) => id === stop?.node) ?? namedBySentinels(topology);
-  if (known || origin === 'created') return known;
-  const sentinels = nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
-  const files = await settleAll(sentinels.map((node) => startupOf(monitor, node)));
-  const named = files.map(
-    ({ monitors }) => monitors.flatMap(({ ip, port }) => nodeAt(topology, ip, port) ?? [])[0],
+  topologyId: string,
+  { id, name }: NodeSnapshot,
+  old: NodeSnapshot,
+  operation: OperationContext,
+): Promise<NodeSnapshot> {
+  operation.step(
+    text(
+      '{0} has lost data that its replicas still have, so {1} is promoted to master first',
+      old.name,
+      name,
+    ),
   );
-  return named.find((node) => named.filter((other) => other === node).length * 2 > named.length);
+  const look = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
+    const now = await monitor.query(topologyId, { retry: true });
+    const [node, shard, busy] = [findNodeByName(now, id), shardFor(now, id), failingOver(now)];
+    if (busy !== undefined) return new NotYet(`${busy} is failing over`);
+    if (shard?.master === node && namedBySentinels(now)?.id === old.id && !sentinelsMaster(now)) {
+      // Sentinels are told of a promotion, not of a node that started as master. The old one is down, and sends nothing.
+      await (await monitor.connectionTo(id)).run(replicaOfCommand(placeOf(now, old)));
+      return new NotYet(`${name} is not a replica yet`);
+    }
+    if (shard?.master)
+      return isContested(shard.master, now) ? new NotYet(`${name} has outdated slots`) : shard.master;
+    return (
+      (shard && promotions(now, shard, node)[0]) ??
+      new NotYet(`${name} does not answer as a replica with data`)
+    );
+  };
+  const refused = text('{0} was not started, because its replicas would then lose their data', old.name);
+  const found = await waitUntil(refused, look, {
+    signal: operation.signal,
+    timeoutMs: FAILED_OVER_MS,
+    everyMs: 200,
+  });
+  if (!('method' in found)) return found;
+  await promote(monitor, topologyId, id, found.method, operation, { isForStart: true, isCompared: true });
+  return findNodeByName(await monitor.query(topologyId), id);
 }
 
-/**
- * Keeps the last master from becoming a replica of a node with older data, which would replace its own.
- * @param starting ids of the nodes that are about to start
- * @throws LossRefused, Failure, and connection errors
- */
-export async function keepMaster(
+/** Whether other cluster nodes know a master without its slots. */
+function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
+  const id = selfPeer(master)?.id;
+  const peers = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster?.peers ?? []) : []));
+  return peers.some((peer) => peer.id === id && peer.slots.length === 0);
+}
+
+/** Gives a master its role back once it has copied the data. @returns what became of it @throws Cancelled, LockLost */
+export async function handBack(
   monitor: NodeControl,
-  topology: TopologySnapshot,
-  master: NodeSnapshot,
-  starting: readonly string[],
+  topologyId: string,
+  from: NodeSnapshot,
+  to: NodeSnapshot,
   operation: OperationContext,
-): Promise<AfterStart[]> {
-  const promote = async (): Promise<void> => {
-    const before = mastersIn(topology);
-    // A replica with more data may have been promoted before its start.
-    if (mastersIn(await monitor.query(topology.id)).every((id) => before.includes(id)))
-      await (await monitor.connectionTo(master.id)).run(PROMOTE);
-  };
-  if (master.answer.kind === 'data') {
-    const { replication } = master.answer;
-    // Somebody else has started it, and it has not been connected since.
-    const isWaiting = replication.role === 'replica' && replication.linkDownSeconds === -1;
-    if (isWaiting && starting.includes(masterOf(master, topology)?.id ?? '')) {
-      await operation.proveLock?.();
-      await promote();
-    }
-    return [];
+): Promise<Text> {
+  const copying = text('{0} synchronizes with {1}', to.name, from.name);
+  const isLinked = async (): Promise<true | NotYet> =>
+    (await readInfo(monitor, to, 'replication')).get('master_link_status') === 'up' ||
+    new NotYet('master_link_status:down');
+  try {
+    operation.step(copying);
+    await waitUntil(copying, isLinked, { signal: operation.signal, timeoutMs: FAILED_OVER_MS, everyMs: 200 });
+    await runFailover(monitor, topologyId, to.id, operation);
+    return text(
+      '{0} had lost data, and got it back from {1} before it became master again',
+      to.name,
+      from.name,
+    );
+  } catch (error) {
+    if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+    return text(
+      '{0} had lost data, so {1} was promoted. Giving the role back failed ({2}). Use {3} to try again.',
+      to.name,
+      from.name,
+      errorMessage(error),
+      userAction('failover'),
+    );
   }
-  const { follows } = starting.includes(master.id) && !isUp(master) ? await startupOf(monitor, master) : {};
-  if (!follows) return [];
-  const upstream = nodeAt(topology, follows.ip, follows.port);
-  const source = upstream && rootMaster(upstream, topology);
-  if (!source) return [[master.id, promote]];
-  const loss = text(
-    '{0} was the last master, but it starts as a replica of {1}, whose older data would replace its own.',
-    master.name,
-    source.name,
-  );
-  refuseLoss(operation, [loss], text('Stop {0} first, then start both together.', source.name));
-  return [];
 }
 
 /**
@@ -166,10 +182,26 @@ export async function follow(
   }
   const demote = async (): Promise<void> => {
     const connection = await monitor.connectionTo(node.id);
+    await lendLogin(monitor, master, node);
     await connection.run(replicaOfCommand(placeOf(await monitor.query(topology.id), master)));
     await connection.batch([DROP_CLIENTS]);
   };
   return [[node.id, demote]];
+}
+
+/** A node that was set up only as a master has no login for its successor. */
+async function lendLogin(monitor: NodeControl, from: NodeSnapshot, to: NodeSnapshot): Promise<void> {
+  if (monitor.store.findNode(from.id)?.node.container?.state !== 'running') return;
+  const connection = await monitor.connectionTo(to.id);
+  const [{ config: own }, { config: its }] = [
+    await readSettings(connection),
+    await readSettings(await monitor.connectionTo(from.id)),
+  ];
+  const user = its?.get('masteruser');
+  const password = its?.get(user ? 'masterauth' : 'requirepass');
+  if (own?.get('masterauth') !== '' || !password) return;
+  if (user) await connection.run(['CONFIG', 'SET', 'masteruser', user]);
+  await connection.run(['CONFIG', 'SET', 'masterauth', password]);
 }
 
 /** The address under which the sentinels know a master, if they do. */
@@ -180,6 +212,3 @@ function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
   )?.view;
   return view ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort } : newMasterRef(now, master);
 }
-
-export const mastersIn = ({ nodes }: TopologySnapshot): string[] =>
-  nodes.flatMap((node) => (observedRole(node) === 'master' ? [node.id] : []));

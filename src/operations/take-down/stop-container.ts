@@ -1,8 +1,13 @@
-import { stopServer } from '../../docker/start-server';
+import { stopServer } from '../../docker/stop-server';
+import { REWRITE } from '../../domain/failover/failover-plan';
+import { Cancelled, errorMessage, Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { userAction } from '../../domain/user-actions';
+import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
-import { saveRoleBeforeStop } from '../failover/keep-newest-copy';
+import { roleOf } from '../node-handle';
 import type { Remark } from '../remark';
 import type { Server } from './assert-stoppable';
 import type { Policy } from './policy';
@@ -45,8 +50,52 @@ export async function stopContainerOf(
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();
-    await stopServer(engine, containerId, operation.signal);
+    try {
+      await stopServer(engine, containerId, operation.signal);
+    } catch (error) {
+      if (!start || !(error instanceof Cancelled)) throw error;
+      // The server has been told to exit, which cannot be taken back.
+      await stopServer(engine, containerId, AbortSignal.timeout(AFTER_CANCEL_MS)).catch((again: unknown) => {
+        throw again instanceof Cancelled ? staysStopped(servers) : again;
+      });
+    }
   };
   const whole = { ...policy, comesBack: start !== undefined };
   return takeDown(monitor, servers, whole, operation, { stop, ...(start && { start }) }, remarks);
 }
+
+/** How long a canceled restart still waits to start its node again, in ms. */
+const AFTER_CANCEL_MS = 5000;
+
+const staysStopped = (servers: readonly Server[]): Failure =>
+  new Failure(
+    text(
+      'The restart was canceled while {0} was shutting down, so it will stay stopped',
+      servers.map(({ node }) => node.name).join(', '),
+    ),
+    { next: text('Use {0}.', userAction('startAll')) },
+  );
+
+/**
+ * Runs before a server is stopped. If it would start in a different role, its configuration is saved. An interrupted
+ * failover can leave a role unsaved, as can a REPLICAOF typed by hand. This applies only to replication topologies
+ * created here, since sentinels and cluster nodes save roles by themselves. A server that does not respond must still
+ * be stoppable, so a failure to save is only logged.
+ * @throws Failure when the engine does not respond
+ */
+async function saveRoleBeforeStop(monitor: NodeControl, nodeId: string): Promise<void> {
+  const { node, topology } = monitor.store.findNode(nodeId) ?? {};
+  if (topology?.shape !== 'replication' || topology.origin === 'discovered') return;
+  if (node?.container?.state !== 'running') return;
+  const { follows } = await readStartup(await monitor.connect(), node.container.id);
+  try {
+    const connection = await monitor.connectionTo(nodeId);
+    const isReplica = (await roleOf({ connection }, ROLE_MS)) === 'slave';
+    if (isReplica !== Boolean(follows)) await connection.run(REWRITE);
+  } catch (error) {
+    monitor.log.warn(`${node.name}: its role was not saved: ${errorMessage(error)}`);
+  }
+}
+
+/** A server that does not report its role within this time is stopped as it is, ms. */
+const ROLE_MS = 1500;

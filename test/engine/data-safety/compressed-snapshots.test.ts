@@ -9,8 +9,8 @@ import { EMPTY_SNAPSHOT } from '../../../src/domain/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
 import { decodeBeginning } from '../../../src/operations/decode-snapshot';
-import { replicasAhead } from '../../../src/operations/failover/newest-snapshot';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { planStarts } from '../../../src/operations/newest-copy/plan-starts';
 import { readLeftNode } from '../../../src/operations/rebuild/left-nodes';
 import { discardSyncSnapshots } from '../../../src/operations/sync-snapshot';
 import { work } from '../../fixtures/fixture';
@@ -43,6 +43,13 @@ async function pair(persistence: 'rdb' | 'none') {
   // Makes the first compressed block as large as it can be.
   await fixture.run(master, 'SET', 'text', randomBytes(300_000).toString('base64'));
   return { t, master, replica, all: t.nodes.map(({ id }) => id) };
+}
+
+async function stepsFor({ id }: TopologySnapshot, nodes: string[]) {
+  const plans = await planStarts(fixture.monitor, await fixture.monitor.query(id), nodes, work());
+  return plans.flatMap(({ steps, losses }) =>
+    [...steps, ...losses].map(({ kind, node }) => `${kind} ${node}`),
+  );
 }
 
 const down = ({ id }: TopologySnapshot) =>
@@ -88,21 +95,19 @@ test('a replica that is ahead is found in compressed snapshots, and never assume
   for (const line of ['lz4 -B4 -BD -BX', 'zstd']) {
     await putSnapshot(master, await compress(older, line));
     await putSnapshot(replica, await compress(newer, line));
-    expect(await replicasAhead(fixture.monitor, all), line).toEqual([replica.id]);
+    expect(await stepsFor(t, all), line).toContain(`promote ${replica.id}`);
     await putSnapshot(master, await compress(newer, line));
-    expect(await replicasAhead(fixture.monitor, all), line).toEqual([]);
+    expect(await stepsFor(t, all), line).toEqual([]);
   }
-  for (const [undecodable, other] of [
-    [replica, master],
-    [master, replica],
-  ] as const) {
-    await putSnapshot(undecodable, UNKNOWN);
-    await putSnapshot(other, newer);
-    await expect(startNodes(fixture.monitor, all, work())).rejects.toThrow(
-      new RegExp(`it is unknown whether its replicas have newer data.*snapshot of ${undecodable.name} `),
-    );
-  }
-  expect(await replicasAhead(fixture.monitor, [replica.id])).toEqual([]);
+  await putSnapshot(master, UNKNOWN);
+  await putSnapshot(replica, newer);
+  expect(await stepsFor(t, all)).toEqual([`backUp ${replica.id}`]);
+  await putSnapshot(master, newer);
+  await putSnapshot(replica, UNKNOWN);
+  await expect(startNodes(fixture.monitor, all, work())).rejects.toThrow(
+    new RegExp(`${replica.name} may have writes that ${master.name} lacks.*could not be backed up`),
+  );
+  expect(await stepsFor(t, [replica.id])).toEqual([]);
 });
 
 test('a master that saved when it was stopped starts beside a snapshot that cannot be decoded', async () => {
@@ -110,13 +115,13 @@ test('a master that saved when it was stopped starts beside a snapshot that cann
   await stopNodes(fixture.monitor, all, work());
   await down(t);
   await putSnapshot(replica, UNKNOWN);
-  expect(await replicasAhead(fixture.monitor, all)).toEqual([]);
+  expect(await stepsFor(t, all)).toEqual([]);
 });
 
 test('a compressed snapshot that a synchronization left is recognized by a start and by a rebuild', async () => {
   const { t, master, all } = await pair('none');
   await replicated(t);
-  await stopNodes(fixture.monitor, all, work());
+  await stopNodes(fixture.monitor, all, work(), { mayLoseData: all });
   await down(t);
   const left = await snapshotOf(master);
   const volume = { isSentinel: false } as NodeVolume;

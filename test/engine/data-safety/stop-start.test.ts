@@ -4,8 +4,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
-import { lossByRestarting, lossByStopping } from '../../../src/operations/failover/keep-newest-copy';
 import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { lossByRestarting, lossByStopping } from '../../../src/operations/newest-copy/before-stop';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';

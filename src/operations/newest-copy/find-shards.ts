@@ -1,0 +1,105 @@
+import { readFile } from '../../docker/files';
+import { shardFor } from '../../domain/failover/plan-failover';
+import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { namedBySentinels } from '../../domain/take-down/succession';
+import { containerOf, isUp, masterOf, nodeAt, sentinelsMaster, serversBeside } from '../../domain/topology';
+import { readStartup } from '../../monitor/discovery/startup';
+import type { NodeControl } from '../../monitor/roles';
+import { settleAll } from '../wait';
+
+/** The data nodes of a shard that have containers. */
+export interface ShardNodes {
+  readonly nodes: readonly NodeSnapshot[];
+  /** The id of the master according to the sentinels or the cluster. */
+  readonly named: string | undefined;
+}
+
+const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended, container }) => intended !== 'sentinel' && container);
+
+/** The shards of some nodes, according to the servers that respond. */
+export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {
+  const all = dataNodes(topology);
+  const wanted = all.filter(({ id }) => nodeIds.includes(id));
+  if (topology.shape !== 'cluster') {
+    const named = (sentinelsMaster(topology) ?? namedBySentinels(topology))?.id;
+    return wanted.length > 0 ? [{ nodes: all, named }] : [];
+  }
+  const shards = new Map(
+    wanted.flatMap(({ id }) => shardFor(topology, id) ?? []).map((shard) => [shard.key, shard]),
+  );
+  return [...shards.values()].map(({ master, replicas }) => ({
+    nodes: all.filter((node) => node === master || replicas.includes(node)),
+    named: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
+  }));
+}
+
+/** All shards, also according to the files of stopped sentinels and cluster nodes. @throws Failure */
+export async function findShards(monitor: NodeControl, topology: TopologySnapshot): Promise<ShardNodes[]> {
+  const nodes = dataNodes(topology);
+  if (topology.shape === 'cluster') return clusterShards(monitor, topology, nodes);
+  const named =
+    sentinelsMaster(topology) ?? namedBySentinels(topology) ?? (await namedInFiles(monitor, topology));
+  return [{ nodes, named: named?.id }];
+}
+
+async function namedInFiles(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+): Promise<NodeSnapshot | undefined> {
+  const engine = await monitor.connect();
+  const sentinels = topology.nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
+  const files = await settleAll(sentinels.map((node) => readStartup(engine, containerOf(node).id)));
+  const named = files.map(
+    ({ monitors }) => monitors.flatMap(({ ip, port }) => nodeAt(topology, ip, port) ?? [])[0],
+  );
+  return named.find((node) => named.filter((other) => other === node).length * 2 > named.length);
+}
+
+/** Labels keep the shard that a node was created for, and a stopped node may have missed a failover. So slots decide. */
+async function clusterShards(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  nodes: readonly NodeSnapshot[],
+): Promise<ShardNodes[]> {
+  const views = await settleAll(nodes.map((node) => peersOf(monitor, topology, node)));
+  const claims = views
+    .flat()
+    .filter(({ slots }) => slots.length > 0)
+    .sort((a, b) => b.configEpoch - a.configEpoch);
+  const ownerOf = (peer: ClusterPeer | undefined): string | undefined => {
+    const latest = claims.find(({ id }) => id === peer?.id);
+    const owners = (latest?.slots ?? [])
+      .flat()
+      .map(
+        (slot) =>
+          claims.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last))?.id,
+      );
+    return owners.length === 0 || owners.includes(peer?.id) ? peer?.id : owners[0];
+  };
+  const selves = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));
+  const masters = selves.map((self, i) =>
+    ownerOf(views[i]?.find(({ id }) => id === (self?.masterId ?? self?.id))),
+  );
+  return [...new Set(masters)]
+    .filter((master) => master !== undefined)
+    .map((master) => ({
+      nodes: nodes.filter((_, i) => masters[i] === master),
+      named: nodes.find((_, i) => selves[i]?.id === master)?.id ?? master,
+    }));
+}
+
+async function peersOf(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<readonly ClusterPeer[]> {
+  if (isUp(node) && node.answer.kind === 'data') return node.answer.cluster?.peers ?? [];
+  if (serversBeside(node, topology.nodes).length > 0) return [];
+  const engine = await monitor.connect();
+  const { id } = containerOf(node);
+  const { clusterFile = '/data/nodes.conf' } = await readStartup(engine, id);
+  const file = (await readFile(engine, id, clusterFile))?.toString() ?? '';
+  return parseClusterNodes(file.replace(/^vars .*/m, '')).peers;
+}

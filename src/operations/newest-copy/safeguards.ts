@@ -1,0 +1,69 @@
+/** The steps of a plan that come before any node stops or starts. */
+
+import { inspectContainer } from '../../docker/containers';
+import { writeTakeDownRecord } from '../../docker/take-down-records';
+import { Failure } from '../../domain/failure';
+import { LossRefused } from '../../domain/loss';
+import { type Step, stepsOf } from '../../domain/newest-copy/decision';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { joinTexts, type Text, text } from '../../domain/text';
+import { containerOf, isUp } from '../../domain/topology';
+import type { NodeControl } from '../../monitor/roles';
+import { backUpNode } from '../backup/create-backup';
+import type { Remark } from '../remark';
+import type { ShardReader } from './shard-reader';
+
+/** @throws LossRefused if a backup fails; Failure, Cancelled */
+export async function backUpDoubtful(
+  monitor: NodeControl,
+  reader: ShardReader,
+  steps: readonly Step[],
+  operation: OperationContext,
+): Promise<Remark[]> {
+  const remarks: Remark[] = [];
+  for (const step of stepsOf(steps, 'backUp')) {
+    const [node, other] = [reader.node(step.node), reader.node(step.other)];
+    const doubt = text('{0} may have writes that {1} lacks.', node.name, other.name);
+    const say = (what: Text): void =>
+      void remarks.push({ node: node.id, what: text('{0} {1}', doubt, what), isAboutData: true });
+    try {
+      const loaded = isUp(node) ? undefined : await reader.loaded(node);
+      if (!isUp(node) && !loaded)
+        say(text('Its data files were not found, so they were neither compared nor backed up.'));
+      else {
+        await operation.proveLock?.();
+        const { name } = await backUpNode(monitor, reader.topology, node, operation, loaded);
+        say(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
+      }
+    } catch (error) {
+      if (!(error instanceof Failure) || error instanceof LockLost) throw error;
+      const failed = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
+      const outcome = isUp(node) ? text('Nothing was changed.') : text('{0} stays stopped.', node.name);
+      throw new LossRefused(joinTexts([doubt, failed, outcome], ' ') ?? failed, {
+        next: text(
+          'To keep them, copy the data folder out of the container {0} with docker cp first. You can import it into another topology.',
+          containerOf(node).name,
+        ),
+        remedies: ['acceptLoss'],
+      });
+    }
+  }
+  return remarks;
+}
+
+/** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
+export async function recordConsent(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { State } = await inspectContainer(engine, containerOf(node).id);
+  await writeTakeDownRecord(engine, topology, {
+    kind: 'consent',
+    topology: topology.id,
+    node: node.id,
+    startedAt: State.StartedAt,
+  });
+}

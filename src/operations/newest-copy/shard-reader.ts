@@ -1,0 +1,273 @@
+import { readFile } from '../../docker/files';
+import { readTakeDownRecords } from '../../docker/take-down-records';
+import { errorMessage, existing, Failure, throwIfCancelled } from '../../domain/failure';
+import { hasLastCommands } from '../../domain/newest-copy/copies';
+import { decide } from '../../domain/newest-copy/decide';
+import type { Action, Plan } from '../../domain/newest-copy/decision';
+import { isServing, keyOf, type Member, type Question, type Shard } from '../../domain/newest-copy/shard';
+import type { OperationContext } from '../../domain/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { hasReached, keysIn, positionIn } from '../../domain/take-down/master-data';
+import { stoppedMastersIn, type TakeDownRecord } from '../../domain/take-down/records';
+import { knowsOpenSlots } from '../../domain/take-down/succession';
+import { text } from '../../domain/text';
+import { containerOf, isUp, observedRole } from '../../domain/topology';
+import { getOrCreate } from '../../domain/util/cache';
+import { readStartup } from '../../monitor/discovery/startup';
+import type { NodeControl } from '../../monitor/roles';
+import type { Server } from '../backup/keyspace';
+import { hasKeysOf, reading } from '../failover/compare-data';
+import { isServerTrouble } from '../node-handle';
+import { persistenceOf } from '../persistence';
+import { type Info, readInfo } from '../take-down/node-state';
+import type { TemporaryServer } from '../temporary-server';
+import { rest, settleAll } from '../wait';
+import type { ShardNodes } from './find-shards';
+import { loadFiles } from './load-files';
+import { detailsOfRunning, type Examined, examine, idAt, memberOf, stoppedMember } from './read-member';
+
+export interface ReadOptions {
+  /** How long replicas that are connected or synchronizing may take to get what their master has, in ms. */
+  readonly catchUpMs?: number;
+  /** Clients are waiting, so only few keys are compared. */
+  readonly isUrgent?: boolean;
+  /** The nodes that stop are told to save first. */
+  readonly saves?: boolean | undefined;
+  /** Ids of stopped nodes whose files are known to lack writes. */
+  readonly unsaved?: readonly string[] | undefined;
+}
+
+/** Comparing this many keys takes about half a second. */
+const URGENT_KEYS = 10_000;
+
+/** Gets domain/newest-copy the facts that it asks for. It changes nothing. Call {@link close} in the end. */
+export class ShardReader {
+  readonly #members = new Map<string, Member>();
+  readonly #infos = new Map<string, Info>();
+  readonly #answers = new Map<string, boolean>();
+  readonly #examined = new Map<string, Promise<Examined>>();
+  readonly #keepsData = new Map<string, Promise<boolean>>();
+  readonly #loaded = new Map<string, Promise<TemporaryServer>>();
+  #records: Promise<TakeDownRecord[]> | undefined;
+
+  constructor(
+    private readonly monitor: NodeControl,
+    readonly topology: TopologySnapshot,
+    readonly shard: ShardNodes,
+    private readonly operation: OperationContext,
+  ) {}
+
+  node(nodeId: string): NodeSnapshot {
+    return existing(this.topology.nodes.find(({ id }) => id === nodeId));
+  }
+
+  /** As of the last plan. */
+  member(nodeId: string): Member {
+    return existing(this.#members.get(nodeId));
+  }
+
+  /** Asks the running nodes anew. @throws Failure, Cancelled */
+  async plan(action: Action, options: ReadOptions = {}): Promise<Plan> {
+    await this.#readRunning(options.catchUpMs ?? 0);
+    await (action.kind === 'start' ? this.#prepareStart(options) : this.#prepareStop(action, options));
+    for (;;) {
+      throwIfCancelled(this.operation.signal);
+      const decision = decide(this.#facts(), action);
+      if (!('question' in decision)) {
+        this.monitor.log.debug(
+          `newest copy: ${JSON.stringify([action, this.#facts(), [...this.#answers], decision])}`,
+        );
+        return decision;
+      }
+      const { question } = decision;
+      if (question.about === 'details') await this.#readDetails(this.node(question.node), options);
+      else this.#answers.set(keyOf(question), await this.#compare(question, options));
+    }
+  }
+
+  /** Whether a node that is up has all of its data after a clean stop. @throws Failure */
+  keepsData(node: NodeSnapshot): Promise<boolean> {
+    const { monitor, topology } = this;
+    return getOrCreate(
+      this.#keepsData,
+      node.id,
+      async () => (await persistenceOf(monitor, { node, topology })) !== 'none',
+    );
+  }
+
+  /** A temporary server with the data of a stopped node; undefined if its files were not found. @throws Failure, Cancelled */
+  async loaded(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
+    const { startup, files } = await this.#examine(node);
+    const engine = await this.monitor.connect();
+    return (
+      files &&
+      getOrCreate(this.#loaded, node.id, () => loadFiles(engine, node, startup, files, this.operation.signal))
+    );
+  }
+
+  async close(): Promise<void> {
+    const servers = await Promise.allSettled(this.#loaded.values());
+    this.#loaded.clear();
+    await settleAll(servers.flatMap((one) => (one.status === 'fulfilled' ? [one.value.end()] : [])));
+  }
+
+  #facts(): Shard {
+    const { origin, nodes, exercise } = this.topology;
+    // The sentinels of an exercise may not monitor anything yet.
+    const shape = exercise && this.shard.named === undefined ? 'replication' : this.topology.shape;
+    const isShunned = ({ id }: Member): number => Number(this.#infos.get(id)?.get('slave_priority') === '0');
+    // Of equal copies, the first is promoted.
+    const members = this.shard.nodes
+      .map(({ id }) => this.member(id))
+      .sort((a, b) => isShunned(a) - isShunned(b));
+    return {
+      ...{ shape, members, named: this.shard.named, answers: this.#answers },
+      isWatched: shape !== 'replication' && nodes.some((node) => isUp(node) && !this.#members.has(node.id)),
+      savesRoles: shape === 'cluster' || (origin === 'created' && !exercise),
+    };
+  }
+
+  #update(nodeId: string, change: Partial<Member>): void {
+    this.#members.set(nodeId, { ...this.member(nodeId), ...change });
+  }
+
+  /** The masters come first, so that a replica that keeps up is never behind them. */
+  async #readRunning(catchUpMs: number): Promise<void> {
+    const { nodes } = this.shard;
+    this.#answers.clear();
+    this.#infos.clear();
+    const end = performance.now() + catchUpMs;
+    const read = async (node: NodeSnapshot): Promise<void> => {
+      if (isUp(node)) this.#examined.delete(node.id);
+      for (; ; await rest(5, this.operation.signal)) {
+        const info = await this.#infoOf(node);
+        if (info) this.#infos.set(node.id, info);
+        this.#members.set(node.id, memberOf(this.topology, node, info));
+        if (performance.now() > end || !this.#isCatchingUp(node.id)) return;
+      }
+    };
+    await settleAll(nodes.filter((node) => observedRole(node) === 'master').map(read));
+    await settleAll(nodes.filter((node) => observedRole(node) !== 'master').map(read));
+  }
+
+  async #infoOf(node: NodeSnapshot): Promise<Info | undefined> {
+    if (!isUp(node) || !observedRole(node)) return undefined;
+    try {
+      return await readInfo(this.monitor, node, 'all');
+    } catch (error) {
+      if (!isServerTrouble(error)) throw error;
+      this.monitor.log.warn(`${node.name} does not tell what it has: ${errorMessage(error)}`);
+      return undefined;
+    }
+  }
+
+  #isCatchingUp(nodeId: string): boolean {
+    const { follows = '', isLinked } = this.member(nodeId);
+    const [own, master] = [this.#infos.get(nodeId), this.#infos.get(follows)];
+    if (!own || !master || (isLinked && hasReached(own, positionIn(master)))) return false;
+    // A replica that waits for its master to begin a snapshot reports neither a link nor a synchronization.
+    const isAwaited = [...master].some(
+      ([name, line]) => /^slave\d+$/.test(name) && line.includes('state=wait_bgsave'),
+    );
+    return isLinked === true || own.get('master_sync_in_progress') === '1' || isAwaited;
+  }
+
+  async #prepareStop(action: Exclude<Action, { kind: 'start' }>, { saves }: ReadOptions): Promise<void> {
+    const { monitor, topology, shard } = this;
+    const ids = action.kind === 'stop' ? action.nodes : [action.node];
+    const mayChangeRole = action.kind === 'restart' && !this.#facts().savesRoles;
+    const read = async (node: NodeSnapshot): Promise<void> => {
+      const { follows: at } = mayChangeRole
+        ? await readStartup(await monitor.connect(), containerOf(node).id)
+        : {};
+      const follows = mayChangeRole ? at && idAt(topology, at.ip, at.port) : this.member(node.id).follows;
+      this.#update(node.id, { afterStop: { keepsData: saves || (await this.keepsData(node)), follows } });
+    };
+    await settleAll(shard.nodes.filter((node) => ids.includes(node.id) && isUp(node)).map(read));
+    const master = shard.nodes.find(({ id }) => isServing(this.member(id)));
+    if (master)
+      for (const node of shard.nodes) this.#update(node.id, { isUnfit: !knowsOpenSlots(node, master) });
+  }
+
+  async #prepareStart(options: ReadOptions): Promise<void> {
+    const { nodes, named } = this.shard;
+    const stopped = nodes.filter((node) => !isUp(node));
+    await settleAll(stopped.map((node) => this.#readDetails(node, options)));
+    const [master, ...moreMasters] = stopped.filter(({ id }) => this.member(id).follows === undefined);
+    const stop = stoppedMastersIn(await this.#readRecords()).find(({ node }) => node === named);
+    for (const { id, state, follows } of this.#members.values()) {
+      if (stop?.lagging.includes(id)) this.#update(id, { isUnfit: stop.hasOpenSlots || state === 'silent' });
+      if (this.topology.shape === 'cluster') {
+        if (state === 'stopped') this.#update(id, { follows: id === named ? undefined : named });
+      } else if (follows !== undefined && !this.#members.has(follows) && master && moreMasters.length === 0) {
+        // A stopped container has no address, unless it is a fixed one.
+        this.#update(id, { follows: master.id });
+      }
+    }
+  }
+
+  #readRecords(): Promise<TakeDownRecord[]> {
+    this.#records ??= this.monitor.connect().then((engine) => readTakeDownRecords(engine, this.topology.id));
+    return this.#records;
+  }
+
+  #examine(node: NodeSnapshot): Promise<Examined> {
+    return getOrCreate(this.#examined, node.id, () => examine(this.monitor, this.topology, node));
+  }
+
+  async #readDetails(node: NodeSnapshot, { unsaved = [] }: ReadOptions): Promise<void> {
+    const examined = await this.#examine(node);
+    const info = this.#infos.get(node.id);
+    const change = info
+      ? { copy: { ...this.member(node.id).copy, details: detailsOfRunning(info, examined) } }
+      : await stoppedMember(
+          this.monitor,
+          this.topology,
+          node,
+          examined,
+          await this.#readRecords(),
+          unsaved.includes(node.id),
+        );
+    this.#update(node.id, change);
+  }
+
+  async #compare(
+    question: Exclude<Question, { about: 'details' }>,
+    { isUrgent }: ReadOptions,
+  ): Promise<boolean> {
+    const [node, other] = [this.node(question.node), this.node(question.of)];
+    const info = this.#infos.get(other.id);
+    const isSlow = question.about === 'commands' || !info || keysIn(info) > URGENT_KEYS;
+    if ((isUrgent && isSlow) || this.#isCatchingUp(node.id)) return false;
+    try {
+      if (question.about === 'commands')
+        return hasLastCommands(await this.#commandsOf(node), await this.#commandsOf(other));
+      this.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
+      return await this.#withKeys(node, (a) =>
+        this.#withKeys(other, (b) => hasKeysOf(a, b, this.operation.signal)),
+      );
+    } catch (error) {
+      if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
+      this.monitor.log.warn(`${node.name} could not be compared with ${other.name}: ${errorMessage(error)}`);
+      return false;
+    }
+  }
+
+  async #commandsOf(node: NodeSnapshot): Promise<string> {
+    const path = (await this.#examine(node)).files?.lastPart;
+    const file = path
+      ? await readFile(await this.monitor.connect(), containerOf(node).id, path, this.operation.signal)
+      : undefined;
+    return file?.toString('latin1') ?? '';
+  }
+
+  async #withKeys(
+    node: NodeSnapshot,
+    compare: (server: Server | undefined) => Promise<boolean>,
+  ): Promise<boolean> {
+    if (isUp(node)) return reading(this.monitor, node, compare);
+    if (this.member(node.id).copy.content !== 'unknown') return compare(undefined);
+    const server = await this.loaded(node);
+    return server !== undefined && compare(server);
+  }
+}

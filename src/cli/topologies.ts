@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Application } from '../app/application';
 import { unlockTopology } from '../app/discovery/enter-password';
-import { nameMembers } from '../app/discovery/name-members';
+import { nameMembers, recallMembers } from '../app/discovery/name-members';
 import { interruptedDrillNotes } from '../app/drill/interrupted-drills';
 import { openTopology, readTopology, StoppedContainer } from '../app/topologies';
 import { isUrl } from '../domain/addresses/server-url';
@@ -69,8 +69,10 @@ export async function topologyFor(
   invocation: Invocation,
   wanted: string | undefined,
 ): Promise<TopologySnapshot> {
+  const recalled =
+    invocation.activity === 'start' && wanted ? await recallMembers(invocation.app, wanted) : undefined;
   try {
-    return await prepareTopology(invocation, wanted);
+    return await prepareTopology(invocation, recalled ?? wanted);
   } catch (error) {
     if (!(error instanceof StoppedContainer) || invocation.activity !== 'start' || !wanted) throw error;
     await nameMembers(invocation.app, wanted);

@@ -1,3 +1,4 @@
+import { findStoppedTopology } from '../../docker/stopped-topologies';
 import { Failure } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
@@ -31,4 +32,15 @@ export async function nameMembers({ sessions, monitor }: Application, list: stri
     throw unknownTopology(sessions, name);
   });
   monitor.discovery.nameMembers(list, containers);
+}
+
+/**
+ * Puts together the containers of a topology that was stopped under this id or name.
+ * @returns its name; undefined if there is none
+ * @throws Failure
+ */
+export async function recallMembers({ monitor }: Application, idOrName: string): Promise<string | undefined> {
+  const stopped = await findStoppedTopology(await monitor.connect(), idOrName);
+  if (stopped) monitor.discovery.nameMembers(stopped.name, stopped.containers);
+  return stopped?.name;
 }

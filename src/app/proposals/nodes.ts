@@ -6,6 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
+import { stoppedAs } from '../../operations/newest-copy/read-member';
 import type { Application } from '../application';
 import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';
@@ -47,6 +48,20 @@ function nodesToStart(topology: TopologySnapshot, wanted: readonly string[]): No
   return [...present, ...removed];
 }
 
+/** `start master` undoes `stop master`, so a role means a node that had it when it stopped. Names come first. */
+const withStoppedRoles = (
+  { monitor }: Application,
+  topology: TopologySnapshot,
+  wanted: readonly string[],
+): Promise<string[]> =>
+  Promise.all(
+    wanted.map(async (one) =>
+      topology.nodes.some(({ name }) => name === one)
+        ? one
+        : ((await stoppedAs(monitor, topology, one))?.name ?? one),
+    ),
+  );
+
 /** A node whose container was removed is as stopped as it can be. */
 function nodesToChange(
   topology: TopologySnapshot,
@@ -74,7 +89,10 @@ export async function proposeNodeAction(
   if (action === 'restart' && topology.nodes.length === 0)
     return proposeNodeAction(app, topology, 'start', wanted);
   if (action === 'start' || action === 'kill' || action === 'pause') assertPossible(topology, action);
-  const nodes = action === 'start' ? nodesToStart(topology, wanted) : nodesToChange(topology, action, wanted);
+  const nodes =
+    action === 'start'
+      ? nodesToStart(topology, await withStoppedRoles(app, topology, wanted))
+      : nodesToChange(topology, action, wanted);
   if (nodes.length === 0) {
     const summary =
       topology.nodes.length === 0

@@ -1,0 +1,5 @@
+// @module-tag release
+import { describe } from 'vitest';
+import { replayOn } from './replay';
+
+describe('real servers do what the model expects:', () => replayOn('redis:7.0'));

@@ -1,0 +1,136 @@
+import { expect, test } from 'vitest';
+import { Cancelled } from '../../../src/domain/failure';
+import { sentinelViews } from '../../../src/domain/health/node-health';
+import type { TopologySnapshot } from '../../../src/domain/snapshot';
+import { render } from '../../../src/domain/text';
+import { containerOf, sentinelsMaster } from '../../../src/domain/topology';
+import { drill } from '../../../src/operations/drill/run-drill';
+import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { postponeFailover } from '../../../src/operations/take-down/holds';
+import { succeed } from '../../fixtures/command-line';
+import { quickFailover, work } from '../../fixtures/fixture';
+import { SEQUENCES } from '../../fixtures/shard-model/sequences';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { forRelease, testRows } from '../../fixtures/variants';
+import { run } from '../../lab/run';
+import { replay } from './replay';
+
+const IMAGE = 'redis:8.0';
+const { fixture, create, put, replicated } = topologiesPerTest();
+const { monitor } = fixture;
+const waits = async ({ id }: TopologySnapshot) =>
+  sentinelViews(await monitor.query(id)).map(({ view }) => view.downAfterMs);
+
+// Release 1.5.0 gets these wrong.
+test.each(SEQUENCES.slice(0, 4))('real servers do what the model expects: %s', (sequence) =>
+  replay(sequence, IMAGE),
+);
+
+test('a master and its replicas can be started by three commands at once', async () => {
+  const t = await create('sentinel', IMAGE);
+  const nodes = [headOf(t), ...replicasOf(t)];
+  await put(headOf(t), 100);
+  await succeed('stop', t.name, ...nodes.map(({ name }) => name));
+  await Promise.all(nodes.map(({ name }) => succeed('start', t.name, name)));
+  await monitor.relist();
+  for (const node of nodes) await expect.poll(() => fixture.run(node, 'DBSIZE')).toBe(100);
+});
+
+testRows<[string, typeof stopNodes]>([['killed', killNodes], forRelease(['stopped', stopNodes])])(
+  'a master that was %s and replaced returns without a backup, although a counter has moved on',
+  async (_, end) => {
+    const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
+    for (let i = 0; i < 100; i++) await fixture.run(headOf(t), 'INCR', 'n');
+    await end(monitor, [headOf(t).id], work());
+    await fixture.run(await fixture.see(t.id, 'the failover', 30_000, sentinelsMaster), 'INCR', 'n');
+    expect(await startNodes(monitor, [headOf(t).id], work())).toEqual([]);
+  },
+);
+
+testRows<['aof' | 'rdb']>([['aof'], forRelease(['rdb'])])(
+  'keys that were deleted while a replica was stopped stay deleted (%s)',
+  async (persistence) => {
+    const t = await create('replication', IMAGE, { replicas: 1, persistence });
+    await put(headOf(t), 100);
+    await replicated(t);
+    await stopNodes(
+      monitor,
+      replicasOf(t).map(({ id }) => id),
+      work(),
+    );
+    await fixture.run(headOf(t), 'FLUSHALL');
+    await restartNodes(monitor, [headOf(t).id], work());
+    await stopNodes(monitor, [headOf(t).id], work());
+    expect(
+      await startNodes(
+        monitor,
+        t.nodes.map(({ id }) => id),
+        work(),
+      ),
+    ).toEqual([]);
+    for (const node of t.nodes) await expect.poll(() => fixture.run(node, 'DBSIZE')).toBe(0);
+  },
+);
+
+test.each([
+  ['is started again', '10', Cancelled, 'true'],
+  ['is said to stay stopped', '100', 'so it will stay stopped', 'false'],
+])('a node whose restart is canceled while it saves %s', async (_, msPerKey, error, isRunning) => {
+  const t = await create('replication', IMAGE, { replicas: 0, persistence: 'rdb' });
+  const docker = (...args: string[]) =>
+    run('docker', [...args, containerOf(headOf(t)).id], { timeoutMs: 30_000 });
+  await put(headOf(t), 100);
+  await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', `${msPerKey}000`);
+  const canceled = new AbortController();
+  const restart = expect(
+    restartNodes(monitor, [headOf(t).id], { signal: canceled.signal, step() {} }),
+  ).rejects.toThrow(error);
+  await expect.poll(() => docker('logs')).toContain('Saving the final RDB');
+  canceled.abort();
+  await restart;
+  await expect.poll(() => docker('logs')).toContain('ready to exit');
+  await expect.poll(() => docker('inspect', '-f', '{{.State.Running}}')).toContain(isRunning);
+});
+
+test('sentinels fail over during the restart of a drill', async () => {
+  const t = await create('sentinel', IMAGE, { replicas: 1, persistence: 'rdb', ...quickFailover(500) });
+  await put(headOf(t), 100);
+  await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', '50000');
+  await drill(monitor, t.id, headOf(t).id, 'restart', { ...work(), report: () => {} });
+  expect(sentinelsMaster(await monitor.query(t.id))?.id).toBe(replicasOf(t)[0]?.id);
+});
+
+test.each([
+  ['up', [], 3],
+  ['add', ['sentinels'], 4],
+])(
+  '%s ends the wait that an interrupted restart has left on the sentinels',
+  async (command, words, count) => {
+    const t = await create('sentinel', IMAGE, { replicas: 1, downAfterMs: 15_000 });
+    await postponeFailover(monitor, await monitor.query(t.id));
+    expect(await waits(t)).toContain(120_001);
+    await succeed(command, t.name, ...words);
+    await monitor.relist();
+    expect(await waits(t)).toEqual(Array(count).fill(15_000));
+  },
+);
+
+test('stopping all nodes does not remark that no failover follows', async () => {
+  const t = await create('sentinel', IMAGE, { replicas: 1 });
+  await put(headOf(t), 100);
+  await stopNodes(
+    monitor,
+    replicasOf(t).map(({ id }) => id),
+    work(),
+  );
+  const rest = t.nodes.filter((node) => !replicasOf(t).includes(node)).map(({ id }) => id);
+  expect((await stopNodes(monitor, rest, work())).map(({ what }) => render(what))).toEqual([]);
+});
+
+test('a node that was stopped by its role is started by that role', async () => {
+  const t = await create('replication', IMAGE, { replicas: 1 });
+  for (const role of ['replica', 'master']) await succeed('stop', t.name, role);
+  expect(await succeed('start', t.name, 'replica')).toBe(`Started ${replicasOf(t)[0]?.name}\n`);
+  expect(await succeed('start', t.name, 'master')).toBe(`Started ${headOf(t).name}\n`);
+});

@@ -4,7 +4,7 @@ import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import { runIn, type Server, scanKeys, tryIn } from '../backup/keyspace';
 import { ownConnection } from '../node-handle';
-import { coversValue, digestsOf, type EvalCommand } from '../restart/key-digests';
+import { coversValue, digestsOf } from '../restart/key-digests';
 
 /** How many keys of a node another one lacks or has with another value, or why that is unknown. */
 export type Comparison = { readonly ownKeys: number } | { readonly unknown: string };
@@ -32,39 +32,6 @@ export async function compareData(
   }
 }
 
-/**
- * Whether a server has every key of another, with its value and about its time to live. Stops at the first difference.
- * Undefined stands for a server without keys.
- * @throws Failure, Cancelled, and connection errors
- */
-export async function hasKeysOf(
-  server: Server | undefined,
-  other: Server | undefined,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (!other) return true;
-  for await (const { db, keys } of scanKeys(other, signal))
-    for (let i = 0; i < keys.length; i += AT_ONCE) {
-      const some = keys.slice(i, i + AT_ONCE);
-      if (
-        !server ||
-        (await countOwn(other, server, db, some, 'EVAL_RO')) > 0 ||
-        !(await expireAlike(server, other, db, some))
-      )
-        return false;
-    }
-  return true;
-}
-
-/** Two servers are not asked at the same moment. In seconds. */
-const SAME_TTL = 2;
-
-async function expireAlike(a: Server, b: Server, db: number, keys: readonly Buffer[]): Promise<boolean> {
-  const commands = keys.map((key) => ['TTL', key]);
-  const [own, its] = await Promise.all([runIn(a, db, commands), runIn(b, db, commands)]);
-  return own.every((ttl, i) => Math.abs(Number(ttl) - Number(its[i])) <= SAME_TTL);
-}
-
 /** Limits how many values are in memory together. */
 const AT_ONCE = 100;
 
@@ -73,7 +40,6 @@ async function countOwn(
   target: Server,
   db: number,
   keys: readonly Buffer[],
-  command?: EvalCommand,
 ): Promise<number> {
   const dumps = keys.map((key) => ['DUMP', key]);
   const [own, theirs] = [await runIn(source, db, dumps), await tryIn(target, db, dumps)];
@@ -87,10 +53,7 @@ async function countOwn(
     else if (!a.equals(b)) doubtful.push(key);
   }
   // Equal values can be serialized in another order or encoding.
-  const [left, right] = [
-    await digestsOf(source, db, doubtful, command),
-    await digestsOf(target, db, doubtful, command),
-  ];
+  const [left, right] = [await digestsOf(source, db, doubtful), await digestsOf(target, db, doubtful)];
   return count + left.filter((digest, i) => !coversValue(digest) || digest.value !== right[i]?.value).length;
 }
 

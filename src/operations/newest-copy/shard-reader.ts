@@ -16,13 +16,14 @@ import { getOrCreate } from '../../domain/util/cache';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import type { Server } from '../backup/keyspace';
-import { hasKeysOf, reading } from '../failover/compare-data';
+import { reading } from '../failover/compare-data';
 import { isServerTrouble } from '../node-handle';
 import { persistenceOf } from '../persistence';
 import { type Info, readInfo } from '../take-down/node-state';
 import type { TemporaryServer } from '../temporary-server';
 import { rest, settleAll } from '../wait';
 import type { ShardNodes } from './find-shards';
+import { hasKeysOf } from './has-keys';
 import { loadFiles } from './load-files';
 import { detailsOfRunning, type Examined, examine, idAt, memberOf, stoppedMember } from './read-member';
 

@@ -99,19 +99,11 @@ export const isSameDigest = (a: KeyDigest, b: KeyDigest): boolean =>
   (a.expires === b.expires || Math.min(a.expires, b.expires) === 0) &&
   (a.elementExpiries === b.elementExpiries || a.elementExpiries === '' || b.elementExpiries === '');
 
-/** EVAL waits while writes are paused. EVAL_RO does not, but needs Redis 7. */
-export type EvalCommand = 'EVAL' | 'EVAL_RO';
-
 /** @throws Failure if the server rejects the script; NoRoute, NoReply */
-export async function digestsOf(
-  server: Server,
-  db: number,
-  keys: readonly Buffer[],
-  command: EvalCommand = 'EVAL',
-): Promise<KeyDigest[]> {
+export async function digestsOf(server: Server, db: number, keys: readonly Buffer[]): Promise<KeyDigest[]> {
   const digests: KeyDigest[] = [];
   while (digests.length < keys.length) {
-    const [reply] = await runIn(server, db, [[command, DIGESTS, '0', ...keys.slice(digests.length)]]);
+    const [reply] = await runIn(server, db, [['EVAL', DIGESTS, '0', ...keys.slice(digests.length)]]);
     const words = listOf(reply).map(String);
     if (words.length === 0) throw new Error('the script returned no digest');
     for (let i = 0; i < words.length; i += 3)

@@ -134,3 +134,16 @@ test('a node that was stopped by its role is started by that role', async () => 
   expect(await succeed('start', t.name, 'replica')).toBe(`Started ${replicasOf(t)[0]?.name}\n`);
   expect(await succeed('start', t.name, 'master')).toBe(`Started ${headOf(t).name}\n`);
 });
+
+testRows<[string, string | undefined, number]>([
+  ['the same large hash is not held back', undefined, 0],
+  forRelease(['one other value in a large hash is held back', 'other', 1]),
+])('a disconnected replica with %s', async (_, value, remarks) => {
+  const t = await create('sentinel', IMAGE, { replicas: 1 });
+  await fixture.run(headOf(t), 'HSET', 'h', ...Array.from({ length: 4000 }, (_, i) => `field ${i}`));
+  await replicated(t);
+  for (const replica of replicasOf(t)) await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', 'wrong');
+  await fixture.run(headOf(t), 'CLIENT', 'KILL', 'TYPE', 'replica');
+  await fixture.run(headOf(t), 'HSET', 'h', 'field 0', value ?? 'field 1');
+  expect(await stopNodes(monitor, [headOf(t).id], work())).toHaveLength(remarks);
+});

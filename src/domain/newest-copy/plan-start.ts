@@ -154,6 +154,13 @@ class StartPlanner {
     const isOutdated = one.copy.kind === 'stale' || one.exit === 'unknown' || !isServing(master);
     // A crash stays one, so that users can watch the sentinels demote the old master.
     if (electsReplicas(this.shard)) return isOutdated || one.exit === 'clean';
+    // The user has set it up as a master, and it endangers no replica.
+    const isLeftAlone =
+      !one.hasConfigFile &&
+      one.masterUntil !== undefined &&
+      isServing(master) &&
+      this.#up.every(({ follows }) => follows !== one.id);
+    if (isLeftAlone) return false;
     // Without sentinels, nobody would discard the data of an old master, so that is left to the user.
     return (
       (isOutdated || one.masterUntil === undefined) &&

@@ -42,6 +42,8 @@ export interface Member {
   readonly masterUntil?: number | undefined;
   /** For a stopped node. `unknown`: its container was created again. */
   readonly exit?: 'clean' | 'crash' | 'unknown' | undefined;
+  /** For a stopped node. Without one, its command alone gives it its role. */
+  readonly hasConfigFile?: boolean;
   /** The user has agreed to lose what only this stopped node has. */
   readonly isGivenUp?: boolean;
   /** Whatever its copy shows, it cannot replace its master: it does not know of open slots, or was frozen at the stop. */

@@ -129,6 +129,7 @@ export async function stoppedMember(
   return {
     ...{ id: node.id, state: 'stopped', copy, follows, exit },
     masterUntil: wasMaster ? Math.max(1, Date.parse(State.FinishedAt) || 0) : undefined,
+    hasConfigFile: startup.configFile !== undefined,
     isGivenUp: own.some(({ kind }) => kind === 'consent'),
   };
 }

@@ -22,8 +22,12 @@ const { monitor } = fixture;
 const waits = async ({ id }: TopologySnapshot) =>
   sentinelViews(await monitor.query(id)).map(({ view }) => view.downAfterMs);
 
-// Release 1.5.0 gets these wrong.
-test.each(SEQUENCES.slice(0, 4))('real servers do what the model expects: %s', (sequence) =>
+test('a pair in which only the replica saves keeps its keys through stop and start', { tags: ['core'] }, () =>
+  replay('hand-made replication none+aof: add: stop 0+1, start 0+1', IMAGE),
+);
+
+// The other sequences are in the release set.
+test.each(SEQUENCES.slice(0, 3))('real servers do what the model expects: %s', (sequence) =>
   replay(sequence, IMAGE),
 );
 

@@ -1,0 +1,41 @@
+import type { ContainerRow } from '../docker/containers/container-row';
+import type { Engine } from '../docker/engine';
+import type { Log } from '../domain/log';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type { TakeDownRecord } from '../domain/take-down/records';
+import type { NodeConnection } from '../redis/connection';
+import type { Target } from '../redis/dial';
+
+/** What is needed to gather evidence about a topology's nodes. */
+export interface EvidenceRound {
+  readonly topology: TopologySnapshot;
+  /** Undefined for servers that are watched by address. */
+  readonly engine: Engine | undefined;
+  readonly log: Log;
+  readonly now: () => number;
+  readonly connectionTo: (nodeId: string) => Promise<NodeConnection>;
+  readonly targetTo: (nodeId: string) => Target | undefined;
+  /** Reads the end of a node's output, if the source has logs but no engine. */
+  readonly outputOf?: ((nodeId: string) => Promise<string>) | undefined;
+  /** The ids of the topology's running containers. */
+  readonly running: readonly string[];
+  /** All containers on the engine. */
+  readonly rows: readonly ContainerRow[];
+  readonly records: readonly TakeDownRecord[];
+  readonly holders: readonly PortHolder[];
+  /** The nodes of all topologies on the engine. */
+  readonly allNodes: readonly NodeSnapshot[];
+  /** Slots whose keys are counted on every cluster node. */
+  readonly doubtfulSlots: readonly number[];
+  /** Whether the extension created the nodes' certificates. */
+  readonly certified: boolean;
+  /** Whether nobody has asked for this round. */
+  readonly isRoutine: boolean;
+}
+
+/** A container, and the port it publishes on the engine's host. */
+export interface PortHolder {
+  readonly id: string;
+  readonly name: string;
+  readonly port: number | undefined;
+}

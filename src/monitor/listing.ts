@@ -2,26 +2,24 @@ import type { ContainerRow } from '../docker/containers/container-row';
 import { listAllContainers, listTopologyContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
-import { readFile, statFile } from '../docker/files/files';
-import { LABEL, type NodeLabels, readTopologyLabels, type TopologyLabels } from '../docker/labels';
+import { LABEL, readTopologyLabels, type TopologyLabels } from '../docker/labels';
 import { markStranded } from '../docker/networks/shared-network';
 import { readAppliedRecords } from '../docker/records/applied-records';
 import { type RestoreRecord, readRestoreRecords } from '../docker/records/restore-records';
 import { readTemporary, type Temporary, wasMarked } from '../docker/records/temporary-marks';
 import { listBackups } from '../docker/volumes/volumes';
 import type { AppliedRecord } from '../domain/apply/applied-record';
-import { COMPLETE_MARK, DATA_CONF, DATA_DIR } from '../domain/create/plan-topology';
 import { type InterruptedDrill, readDrillRecord } from '../domain/drill/interrupted-drill';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
-import { wasConnected } from '../domain/rebuild/node-files';
 import type { TopologySnapshot } from '../domain/snapshot';
+import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
 import type { Discovery } from './discovery/discovery';
 import { readExercises } from './exercise-volumes';
 import { findGaps, type Gaps, listRemains, type Remains } from './missing-parts';
 import type { Store } from './store';
-import { type LabeledNode, markHolders, topologiesOf } from './topologies-from-labels';
+import { topologiesOf } from './topologies-from-labels';
 import { WorkInProgress } from './work-in-progress';
 
 interface ListingOptions {
@@ -52,12 +50,6 @@ const BEHIND_MS = 200;
 const MAKING_MS = 2000;
 
 /**
- * How long a missing marker file is not looked for again, ms: the engine mounts a container's files to find one, and
- * every event of a creation causes a listing.
- */
-const UNMARKED_MS = 1500;
-
-/**
  * A machine of a Swarm may be back without an event, and a run may take or leave a topology without one. While there are
  * such machines or topologies, they are listed this often, ms.
  */
@@ -73,15 +65,9 @@ const NO_REMAINS: Remains = { networks: [], volumes: [] };
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
   readonly #options: ListingOptions;
-  readonly #complete = new Set<string>();
-  readonly #making = new Set<string>();
-  /** Ids of containers that joined later, and of additions in progress in this window. */
-  readonly #joined = new Set<string>();
-  readonly #adding = new Set<string>();
+  readonly #marks: CompletionMarks;
   /** Ids of topologies and additions that this window has abandoned. */
   readonly #failed = new Set<string>();
-  /** When the marker file of a container was last found to be missing, ms. */
-  readonly #unmarked = new Map<string, number>();
   readonly #work: WorkInProgress;
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
@@ -107,6 +93,7 @@ export class Listing {
 
   constructor(options: ListingOptions) {
     this.#options = options;
+    this.#marks = new CompletionMarks(options.log);
     this.#work = new WorkInProgress(options.log);
   }
 
@@ -117,9 +104,7 @@ export class Listing {
     this.#catchUpTimer = undefined;
     this.#due = Number.POSITIVE_INFINITY;
     this.#engine = engine;
-    this.#complete.clear();
-    this.#joined.clear();
-    this.#unmarked.clear();
+    this.#marks.clear();
     this.#exits.clear();
     this.#remains = NO_REMAINS;
     this.#applied = undefined;
@@ -128,23 +113,23 @@ export class Listing {
   }
 
   beginAdding(addition: string): void {
-    this.#adding.add(addition);
+    this.#marks.adding.add(addition);
   }
 
   /** @param joined ids of the containers that were verified to have joined */
   endAdding(addition: string, joined: readonly string[]): void {
-    this.#adding.delete(addition);
+    this.#marks.adding.delete(addition);
     if (joined.length === 0) this.#failed.add(addition);
-    for (const id of joined) this.#joined.add(id);
+    for (const id of joined) this.#marks.joined.add(id);
   }
 
   beginMaking(topologyId: string): void {
-    this.#making.add(topologyId);
+    this.#marks.making.add(topologyId);
   }
 
   endMaking(topologyId: string, proven: boolean): void {
-    this.#making.delete(topologyId);
-    if (proven) this.#complete.add(topologyId);
+    this.#marks.making.delete(topologyId);
+    if (proven) this.#marks.complete.add(topologyId);
     else this.#failed.add(topologyId);
   }
 
@@ -153,8 +138,8 @@ export class Listing {
     this.#exits.hear(event, Date.now());
     // A creation causes dozens of events, and ends with a listing of its own. Network events name no topology.
     const isOfCreation = event.action.startsWith('network')
-      ? this.#making.size > 0
-      : this.#making.has(event.topology ?? '');
+      ? this.#marks.making.size > 0
+      : this.#marks.making.has(event.topology ?? '');
     this.soon(isOfCreation && !this.#options.isLookedAt() ? MAKING_MS : SETTLE_MS);
   }
 
@@ -162,7 +147,7 @@ export class Listing {
   catchUp(): void {
     this.#applied = undefined;
     this.#restores = undefined;
-    this.#unmarked.clear();
+    this.#marks.retryMissing();
     this.#catchUpTimer ??= setTimeout(() => {
       this.#catchUpTimer = undefined;
       this.soon(0);
@@ -204,7 +189,7 @@ export class Listing {
     this.#mayHaveTemporary = true;
     this.#applied = undefined;
     this.#restores = undefined;
-    this.#unmarked.clear();
+    this.#marks.retryMissing();
     await this.containers();
     if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
   }
@@ -266,11 +251,11 @@ export class Listing {
     const [containers, applied, restores] = await Promise.all([list(engine), this.#applied, this.#restores]);
     // The end of a restore need not cause a listing.
     if (restores.length > 0) this.#restores = undefined;
-    const listed = await markStranded(engine, containers, this.#making);
+    const listed = await markStranded(engine, containers, this.#marks.making);
     const temporary = await this.#readTemporary(engine, listed);
     // The leases before the marks, which are written before a lease is released.
-    if (await this.#work.update(engine, this.#unfinished(listed), restores)) this.#unmarked.clear();
-    await this.#readMarks(engine, listed);
+    if (await this.#work.update(engine, this.#marks.unfinished(listed), restores)) this.#marks.retryMissing();
+    await this.#marks.read(engine, listed);
     await readExercises(engine, store, listed);
     const gaps = await this.#findGaps(engine, listed);
     if (this.#engine !== engine) return;
@@ -280,10 +265,10 @@ export class Listing {
     const previous = new Map(store.topologies.map((t) => [t.id, t]));
     const topologies = topologiesOf(rows, {
       previous,
-      complete: this.#complete,
-      making: this.#making,
-      joined: this.#joined,
-      adding: this.#adding,
+      complete: this.#marks.complete,
+      making: this.#marks.making,
+      joined: this.#marks.joined,
+      adding: this.#marks.adding,
       isAbandoned: ({ topology, addition, creator }) =>
         this.#failed.has(addition ?? topology) || this.#work.hasEnded(creator),
       engine: engine.id,
@@ -308,15 +293,6 @@ export class Listing {
     if (isLookedAt() && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
   }
 
-  /** The labels of the nodes that another window may still be creating or adding. */
-  #unfinished(rows: Rows): NodeLabels[] {
-    return rows.flatMap(({ labels, facts, createdAt }) =>
-      labels && !this.#making.has(labels.topology) && !this.#isMarked({ labels, facts, createdAt })
-        ? [labels]
-        : [],
-    );
-  }
-
   async #readTemporary(engine: Engine, rows: Rows): Promise<ReadonlyMap<string, Temporary>> {
     if (!this.#mayHaveTemporary && !rows.some(wasMarked)) return new Map();
     this.#mayHaveTemporary = false;
@@ -333,7 +309,7 @@ export class Listing {
     const seesAll = engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
     const find = () => {
       const gaps = findGaps(rows, this.#remains, seesAll);
-      for (const id of this.#making) gaps.delete(id);
+      for (const id of this.#marks.making) gaps.delete(id);
       return gaps;
     };
     if (find().size > 0 || this.#bare(rows).length > 0) this.#remains = await listRemains(engine);
@@ -351,7 +327,7 @@ export class Listing {
     const old = this.#remains.networks.filter((n) => this.#options.now() - n.createdAt > YOUNG_MS);
     return [...old, ...this.#remains.volumes]
       .flatMap(({ labels }) => readTopologyLabels(labels) ?? [])
-      .filter(({ topology }) => !alive.has(topology) && !this.#making.has(topology));
+      .filter(({ topology }) => !alive.has(topology) && !this.#marks.making.has(topology));
   }
 
   /** Remains of topologies without containers: at once if they may hold data, otherwise after a while. */
@@ -371,46 +347,8 @@ export class Listing {
 
   /** Whether another window is creating a topology or adding nodes to it. */
   #isElsewhere({ id, state, joining }: TopologySnapshot): boolean {
-    if (state === 'creating' && !this.#making.has(id)) return true;
-    return joining?.some((n) => n.state === 'joining' && !this.#adding.has(n.addition)) ?? false;
-  }
-
-  /**
-   * Reads the marker files of creations and additions not yet known to be complete. Labels cannot change after a
-   * container is created, so completion is recorded in a file in the node's volume.
-   */
-  async #readMarks(engine: Engine, rows: Rows): Promise<void> {
-    const ours = rows.flatMap(({ labels, facts, createdAt }) =>
-      labels ? [{ labels, facts, createdAt }] : [],
-    );
-    const now = Date.now();
-    for (const [id, at] of this.#unmarked) if (now - at >= UNMARKED_MS) this.#unmarked.delete(id);
-    const open = markHolders(ours).filter(
-      (one) =>
-        !this.#making.has(one.labels.topology) && !this.#isMarked(one) && !this.#unmarked.has(one.facts.id),
-    );
-    await Promise.all(
-      open.map(async ({ labels, facts }) => {
-        const isMarked = await showsCompletion(engine, labels, facts.id).catch((error: unknown) => {
-          this.#options.log.debug(
-            `the marker file of ${facts.name} could not be read: ${errorMessage(error)}`,
-          );
-          return false;
-        });
-        if (!isMarked) {
-          this.#unmarked.set(facts.id, now);
-          return;
-        }
-        this.#complete.add(labels.topology);
-        if (labels.addition !== undefined) this.#joined.add(facts.id);
-      }),
-    );
-  }
-
-  /** Whether its marker was read, or this window is about to write it. */
-  #isMarked({ labels, facts }: LabeledNode): boolean {
-    if (labels.addition === undefined) return this.#complete.has(labels.topology);
-    return this.#joined.has(facts.id) || this.#adding.has(labels.addition);
+    if (state === 'creating' && !this.#marks.making.has(id)) return true;
+    return joining?.some((n) => n.state === 'joining' && !this.#marks.adding.has(n.addition)) ?? false;
   }
 }
 
@@ -419,16 +357,6 @@ function withRestore(
   unfinishedRestore: RestoreRecord | undefined,
 ): TopologySnapshot {
   return unfinishedRestore || topology.unfinishedRestore ? { ...topology, unfinishedRestore } : topology;
-}
-
-/**
- * Whether a node's volume shows that its creation was finished. If the first node is gone with the mark, it counts that
- * the next one was connected to the others: only a seed comes after that, and then every node has the mark.
- */
-async function showsCompletion(engine: Engine, labels: NodeLabels, containerId: string): Promise<boolean> {
-  if (await statFile(engine, containerId, `${DATA_DIR}/${COMPLETE_MARK}`)) return true;
-  if (labels.addition !== undefined || labels.index === 0 || labels.spec?.seeded) return false;
-  return wasConnected((await readFile(engine, containerId, DATA_CONF))?.toString() ?? '');
 }
 
 /**

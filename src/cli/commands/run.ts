@@ -216,15 +216,16 @@ async function run(
   const { app, out, operation, deadline } = invocation;
   const { port, keepOnFailure, drill } = options;
   const [program = '', ...args] = words;
-  const isObserved = options.checkCluster || options.endpoint || drill !== undefined;
-  const observers = isObserved ? await loadObservers() : undefined;
   await assertReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
   const onNote = (note: Text): void => out.note(say(note));
   // A server that is meant to be used after the run needs its port itself.
   const mayStay = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
-  const freesFirstPort =
-    options.checkCluster === true && !mayStay && (await observers?.canForwardPort(app, spec));
+  let freesFirstPort = false;
+  if (options.checkCluster && !mayStay) {
+    const { canForwardPort } = await loadObservers();
+    freesFirstPort = await canForwardPort(app, spec);
+  }
   const request = {
     spec,
     password,
@@ -245,22 +246,27 @@ async function run(
     throwIfCancelled(operation.signal);
     out.clear();
     if (topology.warning) out.warn(topology.warning);
-    if (observers && options.endpoint) {
+    if (options.endpoint) {
+      const { openEndpoint } = await loadObservers();
       const wanted = { host: options.endpointHost, port, program: commandLabel(words) };
-      opened = await observers.openEndpoint(app, topology, wanted, operation);
+      opened = await openEndpoint(app, topology, wanted, operation);
       opened.endpoint.oldConnections =
         options.oldConnections ?? (drill === PLANNED_FAILOVER ? 'close' : 'keep');
       if (opened.warning) out.warn(opened.warning);
-    } else if (drill !== undefined && port === undefined && observers?.isOnlyPublishedHere(app, topology.id))
+    } else if (drill !== undefined && port === undefined) {
       // With --port, the variables have to name that port, and the nodes hold it.
-      forwarded = await observers.forwardNodes(app, topology, commandLabel(words), operation);
-    else if (topology.needsAddressMap)
+      const { forwardNodes, isOnlyPublishedHere } = await loadObservers();
+      if (isOnlyPublishedHere(app, topology.id))
+        forwarded = await forwardNodes(app, topology, commandLabel(words), operation);
+    }
+    if (topology.needsAddressMap && !opened && !forwarded)
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
-    if (observers && options.checkCluster)
-      code = await observers.checkProgram(invocation, topology, { ...options, spec, words, accepted });
-    else if (!observers || drill === undefined)
+    if (options.checkCluster) {
+      const { checkProgram } = await loadObservers();
+      code = await checkProgram(invocation, topology, { ...options, spec, words, accepted });
+    } else if (drill === undefined)
       code = await runProgram(
         program,
         args,
@@ -268,10 +274,10 @@ async function run(
         deadline,
       );
     else {
+      const { runWithDrill } = await loadObservers();
       // A program that ends before the drill has failed too.
       code = FAILED;
-      if (await observers.runWithDrill(invocation, topology, words, drill, options, opened ?? forwarded))
-        code = OK;
+      if (await runWithDrill(invocation, topology, words, drill, options, opened ?? forwarded)) code = OK;
     }
     return code;
   } finally {

@@ -73,10 +73,15 @@ export function failureLines(error: unknown, topology: string | undefined): stri
   const name = topologyWords(topology ?? 'NAME');
   return [
     failureSentence(error, inCommands),
-    ...(error instanceof StrategyNeeded ? ['Choose one with --strategy.'] : []),
+    ...(error instanceof StrategyNeeded ? strategyLines(error, name) : []),
     ...error.remedies.flatMap((action) => REMEDIES[action]?.(name) ?? []),
   ];
 }
+
+const strategyLines = ({ strategies }: StrategyNeeded, topology: string): string[] => [
+  'Choose one with --strategy. To see its plan:',
+  ...strategies.map(({ name }) => `  redis-topology-lab repair ${topology} --strategy ${name}`),
+];
 
 /** The user's command, with the newest tested image in place of the one that did not start. */
 export function withTestedImage(args: readonly string[], { image, testedImage }: UntestedVersion): string {

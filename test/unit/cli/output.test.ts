@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { failureLines } from '../../../src/cli/advice';
 import { Output, say } from '../../../src/cli/output';
 import { Failure } from '../../../src/domain/failure';
+import { StrategyNeeded } from '../../../src/domain/repair/strategy';
 import { render, text } from '../../../src/domain/text';
 import { userAction } from '../../../src/domain/user-actions';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
@@ -27,6 +28,18 @@ test('a failure says what, why, what next, and which commands help', () => {
   expect(failureLines(failure, 'shop (cache)')).toContain(
     "To remove it and delete its data: redis-topology-lab down 'shop (cache)'",
   );
+});
+
+test('a repair without a default strategy gives the command that shows the plan of each', () => {
+  const needed = new StrategyNeeded(text('Finish or undo?'), [
+    { name: 'finish', label: text('Finish') },
+    { name: 'undo', label: text('Undo') },
+  ]);
+  expect(failureLines(needed, 'shop').slice(1)).toEqual([
+    'Choose one with --strategy. To see its plan:',
+    '  redis-topology-lab repair shop --strategy finish',
+    '  redis-topology-lab repair shop --strategy undo',
+  ]);
 });
 
 test('what servers say cannot control the terminal', () => {

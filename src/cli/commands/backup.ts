@@ -13,6 +13,7 @@ import { Failure } from '../../domain/failure';
 import { formatBytes, formatCount } from '../../domain/format';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
+import { nextCommand } from '../advice';
 import { type Invocation, isAgreed, perform, READS } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../options';
 import { say, table } from '../output';
@@ -39,7 +40,10 @@ export function addCommands(program: Command): void {
   )
     .argument('<backup>', 'its name or id')
     .addOption(
-      new Option('--create', 'create the topology, like the one that the backup was taken from').implies({
+      new Option(
+        '--create',
+        'create the topology, like the one that the backup was taken from, but with a new password',
+      ).implies({
         yes: true,
       }),
     )
@@ -56,7 +60,10 @@ export function addCommands(program: Command): void {
         const proposal = create
           ? proposeRestoreAsNew(app, name, backup)
           : await proposeRestore(app, await topologyFor(invocation, name), backup);
-        return replaceData(invocation, proposal, { restored: backup.name });
+        // A backup has no password in it.
+        const hasNewPassword = create && backup.spec?.auth !== 'none';
+        const next = hasNewPassword ? nextCommand('It has a new password. To get it', 'env', name) : [];
+        return replaceData(invocation, proposal, { restored: backup.name }, next);
       }),
     );
 
@@ -140,11 +147,15 @@ async function list(invocation: Invocation): Promise<void> {
   );
 }
 
-/** @returns false without --yes, so that a script that forgot it does not go on with the old data */
+/**
+ * @param next the lines that follow the summary
+ * @returns false without --yes, so that a script that forgot it does not go on with the old data
+ */
 async function replaceData(
   invocation: Invocation,
   proposal: Proposal<Text | { readonly what: Text }>,
   result: object,
+  next: readonly string[] = [],
 ): Promise<boolean> {
   const { out, operation, options } = invocation;
   if (!isAgreed(invocation)) {
@@ -153,7 +164,7 @@ async function replaceData(
   }
   const done = await proposal.run(operation);
   const summary = say('what' in done ? done.what : done);
-  out.result({ ...result, summary }, summary);
+  out.result({ ...result, summary }, [summary, ...next]);
   return true;
 }
 

@@ -82,7 +82,9 @@ test('its data is backed up, restored, exported and imported, and replaced only 
     await succeed(...command, '--yes');
     expect(await get()).toBe('saved\n');
   }
-  await succeed('restore', `${name}-copy`, name, '--create');
+  expect(await succeed('restore', `${name}-copy`, name, '--create')).toContain(
+    `It has a new password. To get it: redis-topology-lab env ${name}-copy`,
+  );
   expect(await get(`${name}-copy`)).toBe('saved\n');
   await succeed('remove-backup', name);
   expect(await succeed('backups')).not.toContain(name);

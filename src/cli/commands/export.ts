@@ -54,7 +54,9 @@ async function exportFolder(
   await writeNewFolder(folder, files);
   const ports = blueprint.nodes.flatMap(({ published }) => published ?? []);
   const first =
-    blueprint.password && !withSecrets ? 'Put a password into the files in secrets/, then run' : 'Run';
+    blueprint.password && !withSecrets
+      ? 'Replace @PASSWORD@ in the files in secrets/ with a password, then run'
+      : 'Run';
   out.result({ files: files.map(({ path }) => join(folder, path)) }, [
     `Exported to ${folder}. ${first} “${START_COMMAND}” in that folder.`,
     ...(ports.length > 0

@@ -74,7 +74,7 @@ async function tell(folder: Uri, passwordMissing: boolean, isOpen: boolean): Pro
   const place = placeOf(folder);
   const note = passwordMissing
     ? t(
-        'Exported to {0}. Put a password into the files in secrets/, then run “{1}” in that folder.',
+        'Exported to {0}. Replace @PASSWORD@ in the files in secrets/ with a password, then run “{1}” in that folder.',
         place,
         START_COMMAND,
       )

@@ -113,11 +113,24 @@ export const configSaveErrorLine = (log: Log): string | undefined =>
     { pattern: /not able to save the new configuration/ },
   ]);
 
+const RECENT_LOOKUP_MS = 30_000;
+
+/** SENTINEL_TILT_PERIOD in sentinel.c. */
+const TILT_MS = 30_000;
+
+/** A sentinel may log no further failed lookup until its TILT mode ends, so the one before that mode is still recent. */
+function recentLookups(log: Log): Log {
+  const wasInTilt = latestEntries(log, RECENT_LOOKUP_MS + TILT_MS).some(({ message }) =>
+    message.startsWith('+tilt'),
+  );
+  return latestEntries(log, wasInTilt ? 2 * RECENT_LOOKUP_MS + TILT_MS : RECENT_LOOKUP_MS);
+}
+
 /** The host names that a sentinel or replica failed to look up most recently, each with the line that shows it. */
 export function unresolvedNames(log: Log): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   let master: string | undefined;
-  for (const { message } of latestEntries(after(LINKED, after(RUN_START, log)), 30_000)) {
+  for (const { message } of recentLookups(after(LINKED, after(RUN_START, log)))) {
     master = /connecting to (?:MASTER|PRIMARY) (\S+):\d+/i.exec(message)?.[1] ?? master;
     // A replica connects without blocking, so it fails at this point only in the lookup. The reason it gives is a
     // leftover errno.

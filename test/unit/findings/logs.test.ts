@@ -166,6 +166,20 @@ test.each([
   expect([...unresolvedNames(parse(log)).keys()]).toEqual(names);
 });
 
+test('a failed lookup counts until the TILT mode that it caused has been over for a while', () => {
+  const at = (time: string, message: string) => `1:X 03 Mar 2025 10:${time} # ${message}`;
+  const namesIn = (log: string[]) => [...unresolvedNames(parse(log)).keys()];
+  const failed = at('00:00.000', "Failed to resolve hostname 'master'");
+  const tilted = [
+    failed,
+    at('00:10.008', '+tilt #tilt mode entered'),
+    at('00:40.028', '-tilt #tilt mode exited'),
+  ];
+  expect(namesIn(tilted)).toEqual(['master']);
+  expect(namesIn([...tilted, at('01:15.000', '+new-epoch 1')])).toEqual([]);
+  expect(namesIn([failed, at('00:40.028', '+new-epoch 1')])).toEqual([]);
+});
+
 describe.each([1, 2, 3])('random logs with seed %i', (seed) => {
   const FORMATS: readonly ((message: string) => string)[] = [
     warning,

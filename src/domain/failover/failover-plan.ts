@@ -5,6 +5,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
 import { type Text, text } from '../text';
 import { hostOf } from '../topology';
+import { deepEqual } from '../util/deep-equal';
 
 /** The longest a handover may make writers wait, ms. */
 export const WRITERS_WAIT_MS: Readonly<Record<Shape, number>> = {
@@ -57,8 +58,8 @@ export function stepLines(steps: readonly FailoverStep[]): Text[] {
   for (const step of steps) {
     const key = [step.what.key, ...step.commands].join('\n');
     const group = alike.get(key);
-    if (group) group.push(step);
-    else alike.set(key, [step]);
+    if (!group) alike.set(key, [step]);
+    else if (!group.some((known) => deepEqual(known, step))) group.push(step);
   }
   return [...alike.values()].map(([{ what, commands }, ...others]) => {
     const names = others.map((step) => step.node).join(', ');

@@ -144,6 +144,12 @@ const planFor = (name: string, more: object = {}) => ({
 const previewOf = (plans: object[], examined = replication()) =>
   ({ examined, plans, remaining: [], remarks: [] }) as unknown as RepairPreview;
 
+test('a preview shows a step once if the plans of two findings both have it', () => {
+  const first = planFor('n1');
+  const second = planFor('n2', { steps: first.plan.steps });
+  expect(previewLines(previewOf([first, second]), NO_FILES, CALL)).toContain('  n1 is changed: PING');
+});
+
 test('a preview tells a cause once for all its nodes, and says that more may follow', () => {
   expect(previewLines(previewOf([planFor('n1'), planFor('n2')]), NO_FILES, CALL)).toEqual([
     'This can be repaired. Nothing has been changed.',

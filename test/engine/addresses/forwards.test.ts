@@ -1,6 +1,7 @@
 // @module-tag linux
 // Advice must hold where the servers are, whatever way we have to them.
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import dns from 'node:dns';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { render } from '../../../src/domain/text';
 import { Wire } from '../../lab/engines/wire';
 import { freePort } from '../../lab/free-port';
@@ -52,4 +53,31 @@ test('sentinels that monitor an address which the servers have left are given th
   const found = findings.find(({ rule }) => rule === 'sentinel-wrong-address');
   expect(found?.commands?.join()).toContain(`SENTINEL MONITOR main 127.0.0.1 ${master.port} 1`);
   expect(findings.find(({ rule }) => rule === 'server-down')?.causedBy).toBe(found?.id);
+});
+
+test('a master that rejects its replica is not called down under a name that only the replica resolves', async () => {
+  // To the replica's resolver, this name means 127.0.0.1.
+  const name = '0x7f000001';
+  const master = await servers.start();
+  const replica = await servers.start(
+    `replicaof ${name} ${master.port}`,
+    'masteruser gone',
+    'masterauth old',
+  );
+  await says(master, ['INFO', 'errorstats'], /WRONGPASS/);
+  const addresses = await forwardsTo(master, replica);
+  const { lookup } = dns;
+  const error = Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: 'ENOTFOUND' });
+  const stub = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation(((host: string, options: dns.LookupAllOptions, done: never) =>
+      host === name ? process.nextTick(done, error) : lookup(host, options, done)) as never);
+  onTestFinished(() => stub.mockRestore());
+
+  const { health, findings } = await diagnoseAt(addresses);
+  const [toMaster, toReplica] = addresses.split(',');
+  expect(render(health.sentence)).toBe(
+    `${toReplica} cannot connect to the master ${name}:${master.port}, which may be the server at ${toMaster}`,
+  );
+  expect(JSON.stringify(findings[0]?.remedy)).toContain('masterauth');
 });

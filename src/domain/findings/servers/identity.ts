@@ -1,11 +1,21 @@
+import { isAddress } from '../../addresses/addresses';
 import { clientRefusal } from '../../answers/refusals';
 import { advise } from '../../diagnosis/remedy';
-import { downOrMoved, evidenceLine, type Match, observation, type Rule } from '../../diagnosis/rule';
+import {
+  downOrMoved,
+  evidenceLine,
+  idsOf,
+  type Match,
+  mastersIn,
+  observation,
+  type Rule,
+} from '../../diagnosis/rule';
 import { someNames } from '../../node-names';
 import { howToSettle } from '../../repair/fragment-guard';
 import type { Doubt, NodeSnapshot, TopologySnapshot } from '../../snapshot';
 import { sourceCan } from '../../sources';
 import { type Text, text } from '../../text';
+import { masterOf } from '../../topology';
 import { isRestarting } from '../containers/exits';
 import { logCommand, tryCommand } from '../next-step';
 import { announcesMaster } from '../replication/announces-master';
@@ -158,6 +168,44 @@ function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<M
   return { what: text('{0} is not responding', name), remedy: advise(tryCommand(logCommand(node))) };
 }
 
+/**
+ * A master behind a published port or a forward is matched with its replicas' name for it by their link. Without a link,
+ * a name that only they can resolve may stand for a master that is responding.
+ */
+function unmatchedMaster(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): Pick<Match, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
+  const { answer, name, host = '' } = node;
+  const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
+  if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
+  const replicas = snapshot.nodes.filter((other) => masterOf(other, snapshot) === node);
+  const candidate = mastersIn(snapshot).find(
+    (master) => master.node.port === node.port && (!isAddress(host) || !master.node.host),
+  );
+  if (!candidate || replicas.length === 0) return undefined;
+  return {
+    what: text(
+      '{0} cannot connect to the master {1}, which may be the server at {2}',
+      someNames(replicas),
+      name,
+      candidate.node.name,
+    ),
+    why: text(
+      '{0} cannot be reached from here, so it is unknown whether it is down, or is that server and turns its replicas away.',
+      name,
+    ),
+    remedy: advise(
+      text(
+        'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
+        someNames(replicas),
+        name,
+      ),
+    ),
+    nodes: idsOf([node, ...replicas]),
+  };
+}
+
 /** For a server in a container, the engine says more (exits.ts). */
 const serverDown: Rule = {
   id: 'server-down',
@@ -180,6 +228,7 @@ const serverDown: Rule = {
           why: text('It serves no clients, and takes no part in replication or a failover.'),
           nodes: [id],
           evidence: [evidenceLine(node, answer.cause)],
+          ...unmatchedMaster(node, snapshot),
         },
       ];
     }),

@@ -82,8 +82,15 @@ function remarkOn(obstacle: SaveObstacle, names: string): Text {
   }
 }
 
+export const unsavedPassword = (names: string): Text =>
+  text(
+    'On {0}, this change lasts only until the next restart, because the password is not written to a file.',
+    names,
+  );
+
 /** Whether a remark says that a change could not be saved. A patch for the files makes up for that. */
 export const isAboutSaving = ({ key }: Text): boolean =>
+  key === unsavedPassword('').key ||
   (['noFile', 'readOnly', 'shared', 'overridden'] as const).some(
     (obstacle) => remarkOn(obstacle, '').key === key,
   );

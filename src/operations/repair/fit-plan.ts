@@ -1,4 +1,4 @@
-import { saveObstacle, type Unsaved, unsavedRemarks } from '../../domain/config/saving';
+import { saveObstacle, type Unsaved, unsavedPassword, unsavedRemarks } from '../../domain/config/saving';
 import { nodeByRef, REWRITE, type RedisCommand } from '../../domain/failover/failover-plan';
 import {
   chooseLogin,
@@ -72,10 +72,7 @@ function withLogins(plan: RepairPlan, topology: TopologySnapshot, logins: LinkLo
     if ('storesLogin' in fitted) storing.add(step.node.name);
     steps.push(fitted);
   }
-  const remark = text(
-    'On {0}, this change lasts only until the next restart, because the password is not written to a file.',
-    unwritten.join(', '),
-  );
+  const remark = unsavedPassword(unwritten.join(', '));
   const warning = text(
     'These sentinels store the password as plain text in their configuration files: {0}. No other login is available to them.',
     [...storing].join(', '),

@@ -3,6 +3,7 @@ import type { RepairPreview } from '../../../src/app/repair/plan-repairs';
 import type { RepairResult } from '../../../src/app/repair/repair';
 import { previewLines, resultLines } from '../../../src/cli/lines/repair-lines';
 import type { NextStart, NextStep, Patch } from '../../../src/domain/compose/next-start';
+import { unsavedPassword } from '../../../src/domain/config/saving';
 import { advise } from '../../../src/domain/diagnosis/remedy';
 import type { Finding } from '../../../src/domain/diagnosis/rule';
 import { text } from '../../../src/domain/text';
@@ -116,6 +117,21 @@ test('a result says if the patch is no longer the one that was previewed', () =>
       CALL,
     ).join();
   expect([true, false].map((one) => lines(one).includes('differs from its preview'))).toEqual([true, false]);
+});
+
+test('a password is said to last only until a restart, unless the patch has put it into the files', () => {
+  const checked = { outlook: [], problems: [], notChecked: [] };
+  const patch = {
+    folder: '/shop',
+    files: [{ name: 'compose.yaml' }],
+    diff: 'DIFF',
+    result: checked,
+  } as unknown as Patch;
+  const next = { isRead: true, ...checked, patch } as unknown as NextStart;
+  const result = ran({ resolved: true, repaired: [{ finding: exited }], remarks: [unsavedPassword('n1')] });
+  const printed = (files: object) => resultLines(result, { ...NO_FILES, next, ...files }, CALL).join();
+  expect(printed({})).toContain('until the next restart');
+  expect(printed({ writes: true, written: patch })).not.toContain('until the next restart');
 });
 
 const unsaved = (name: string) => text('On {0}, this lasts until the next restart.', name);

@@ -79,5 +79,5 @@ test('a master that rejects its replica is not called down under a name that onl
   expect(render(health.sentence)).toBe(
     `${toReplica} cannot connect to the master ${name}:${master.port}, which may be the server at ${toMaster}`,
   );
-  expect(JSON.stringify(findings[0]?.remedy)).toContain('masterauth');
+  expect(JSON.stringify(findings[0]?.remedy)).toMatch(/masterauth.*as a replica of the new master/);
 });

@@ -133,17 +133,13 @@ const sharedAddress: Rule = {
     })),
 };
 
+const ifReplaced = (name: string): Text =>
+  text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
+
 /** Sentinels and cluster nodes give a returning master its new role themselves. */
 const bringBack = (name: string, { shape }: TopologySnapshot): Text =>
   shape === 'replication'
-    ? text(
-        '{0} {1}',
-        downOrMoved(name),
-        text(
-          'If a replica was promoted manually to replace it, start {0} as a replica of the new master.',
-          name,
-        ),
-      )
+    ? text('{0} {1}', downOrMoved(name), ifReplaced(name))
     : text(
         '{0} {1}',
         downOrMoved(name),
@@ -184,6 +180,11 @@ function unmatchedMaster(
     (master) => master.node.port === node.port && (!isAddress(host) || !master.node.host),
   );
   if (!candidate || replicas.length === 0) return undefined;
+  const findOut = text(
+    'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
+    someNames(replicas),
+    name,
+  );
   return {
     what: text(
       '{0} cannot connect to the master {1}, which may be the server at {2}',
@@ -195,13 +196,7 @@ function unmatchedMaster(
       '{0} cannot be reached from here, so it is unknown whether it is down, or is that server and turns its replicas away.',
       name,
     ),
-    remedy: advise(
-      text(
-        'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
-        someNames(replicas),
-        name,
-      ),
-    ),
+    remedy: advise(text('{0} {1}', findOut, ifReplaced(name))),
     nodes: idsOf([node, ...replicas]),
   };
 }

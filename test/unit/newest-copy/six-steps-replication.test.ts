@@ -1,0 +1,11 @@
+// Each shape has a file of its own, so that they run on several cores.
+import { test } from 'vitest';
+import { SETUPS } from '../../fixtures/shard-model/explore';
+import { checkEveryState } from './every-state';
+
+const setups = SETUPS.filter(({ shape }) => shape === 'replication');
+
+test('within six steps, no command loses a write in any replication setup', {
+  tags: ['release'],
+  timeout: 30 * 60_000,
+}, () => checkEveryState(setups, 6));

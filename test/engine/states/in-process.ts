@@ -43,7 +43,7 @@ export async function runInProcess(...given: readonly string[]): Promise<Result>
   try {
     const program = await createProgram(given);
     await program.parseAsync(withProgramSeparator(program, given), { from: 'user' });
-    return { code: Number(process.exitCode), stdout: written.stdout, output: written.output };
+    return { code: Number(process.exitCode ?? 0), stdout: written.stdout, output: written.output };
   } finally {
     process.exitCode = undefined;
     for (const spy of spies) spy.mockRestore();

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Fault } from '../../../src/domain/faults/faults';
 import { OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
 import { render } from '../../../src/domain/text';
@@ -9,9 +9,12 @@ import { ownConnection } from '../../../src/operations/node-handle';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+import { ensureImages } from '../../lab/images';
 
 const { fixture, create } = topologiesPerTest();
 const options = { tags: ['release'], timeout: 180_000 };
+
+beforeAll(() => ensureImages(['redis:6.2'], () => {}));
 
 test.for([
   ['redis:6.2', {}],

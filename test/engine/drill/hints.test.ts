@@ -132,6 +132,8 @@ test('a planned failover that fails ends with the reason too', { tags: ['release
   );
   expect([code, stdout]).toEqual([
     1,
-    expect.stringMatching(/reconnectOnError.*\n\nThe drill failed\. node [^\n]+\n$/s),
+    expect.stringMatching(
+      /reconnectOnError.*\n\nThe drill failed\. Your ioredis program did not come back\. INCR n now gets READONLY\.\n$/s,
+    ),
   ]);
 });

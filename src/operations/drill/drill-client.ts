@@ -5,6 +5,7 @@ import {
   type WriteCounts,
   type WriteError,
 } from '../../domain/drill/drill-result';
+import { shardFor } from '../../domain/failover/plan-failover';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { Fault } from '../../domain/faults/faults';
 import { monitoredName } from '../../domain/health/node-health';
@@ -14,7 +15,7 @@ import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { keySlot } from '../../domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { nodeAt } from '../../domain/topology';
+import { nodeAt, observedRole } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute, overNetwork } from '../../redis/dial';
@@ -168,11 +169,15 @@ const ASK_MS = 500;
 /** How many nodes of a cluster are asked at once; real clients know only a few as well. */
 const ASKED = 5;
 
-/** How a client of the topology's shape finds the master for a key. */
+/**
+ * How a client of the topology's shape finds the master for a key.
+ * @param masterId the master that it begins with. In plain replication, it never moves to one with other data
+ */
 export function searchFor(
   topology: TopologySnapshot,
   key: string,
   connections: ClientConnections,
+  masterId?: string,
 ): MasterLookup {
   const sentinels = topology.nodes.filter((n) => n.intended === 'sentinel');
   const data = topology.nodes.filter((n) => n.intended !== 'sentinel');
@@ -181,8 +186,11 @@ export function searchFor(
     return Array.isArray(role) && role[0] === 'master';
   };
   switch (topology.shape) {
-    case 'replication':
-      return () => first(data, async (node) => ((await isMaster(node)) ? node : undefined));
+    case 'replication': {
+      const shard = shardFor(topology, masterId);
+      const known = shard?.master ? [shard.master, ...shard.replicas] : data;
+      return () => first(known, async (node) => ((await isMaster(node)) ? node : undefined));
+    }
     case 'sentinel': {
       const asking = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', monitoredName(topology)];
       return async () => {
@@ -322,10 +330,14 @@ export async function removeKeys(
   prefix: string,
   connections: ClientConnections,
 ): Promise<void> {
-  const master = await searchFor(topology, prefix, connections)();
-  await disconnectWriters(connections.to(master.id, master.name));
-  for (let from = 0; ; from += AT_A_TIME) {
-    const keys = Array.from({ length: AT_A_TIME }, (_, i) => keyOf(prefix, from + i));
-    if ((await connections.run(master, ['DEL', ...keys], timeLimits.batchReply)) === 0) return;
+  const found = await searchFor(topology, prefix, connections)();
+  // In plain replication, nothing says which of several masters the client wrote to.
+  const others = topology.shape === 'replication' ? topology.nodes.filter(({ id }) => id !== found.id) : [];
+  for (const master of [found, ...others.filter((node) => observedRole(node) === 'master')]) {
+    await disconnectWriters(connections.to(master.id, master.name));
+    for (let from = 0; ; from += AT_A_TIME) {
+      const keys = Array.from({ length: AT_A_TIME }, (_, i) => keyOf(prefix, from + i));
+      if ((await connections.run(master, ['DEL', ...keys], timeLimits.batchReply)) === 0) break;
+    }
   }
 }

@@ -39,10 +39,8 @@ export class DrillClients {
       const node = nodeByRef(topology, master);
       const [slots] = node ? ownSlots(node) : [];
       const prefix = slots ? `{${keyInSlots(name, slots)}}` : name;
-      return {
-        master,
-        writer: new Writer(prefix, searchFor(topology, prefix, connections), connections, fault),
-      };
+      const search = searchFor(topology, prefix, connections, master.id);
+      return { master, writer: new Writer(prefix, search, connections, fault) };
     });
   }
 

@@ -104,6 +104,20 @@ describe('a replication group', () => {
     await expectWell(t);
   }, 120_000);
 
+  test('beside a second master, each client stays with its own', { tags: ['release'] }, async () => {
+    const master = masterOf(t);
+    const [detached] = topologyStructure(t).shards[0]?.replicas ?? [];
+    if (!detached) throw new Error('no replica');
+    await fixture.run(detached, 'REPLICAOF', 'NO', 'ONE');
+    const { felt, masterAfter } = await run(t, master, 'freeze');
+    expect(felt.map((client) => [client.master, client.lost, longestWait([client]) > 4500])).toEqual([
+      [master.name, 0, true],
+      [detached.name, 0, false],
+    ]);
+    expect(masterAfter).toBe(master.name);
+    for (const node of [master, detached]) expect(await fixture.run(node, 'DBSIZE')).toBe(0);
+  });
+
   test('a master with a bad connection is missed again and again, and keeps its address', {
     tags: [...onDockerOnly('flaky'), 'release'],
     timeout: 120_000,
@@ -228,6 +242,18 @@ test('a write that is still under way cannot arrive after the keys of a drill we
   writer.close();
   cleaner.close();
   await expectWell(t);
+});
+
+test('the keys of a dead client are deleted on whichever of two masters it wrote to', {
+  tags: ['release'],
+}, async () => {
+  const t = await create('replication', 'redis:8.0', { replicas: 1 });
+  for (const node of t.nodes) await fixture.run(node, 'REPLICAOF', 'NO', 'ONE');
+  for (const node of t.nodes) await fixture.run(node, 'SET', 'drill:0', '0');
+  const cleaner = new ClientConnections(fixture.monitor, true);
+  onTestFinished(() => cleaner.close());
+  await removeKeys(await fixture.monitor.query(t.id), 'drill', cleaner);
+  expect(await Promise.all(t.nodes.map((node) => fixture.run(node, 'DBSIZE')))).toEqual([0, 0]);
 });
 
 async function killDuringDrill(t: TopologySnapshot, master: NodeSnapshot, fault: Fault): Promise<void> {

@@ -83,6 +83,8 @@ export function planDrill(
   const worst = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
   const written = mastersToWriteTo(snapshot, worst);
   if (written.length === 0) return text('no master is responding, so clients already cannot write');
+  if (snapshot.shape === 'sentinel' && sentinelViews(snapshot).length === 0)
+    return text('no sentinel names a master, so clients already cannot write');
   const others = [node, ...neighbors].filter((one) => one !== worst);
   const usual = rescueOf(withSilent(others, snapshot), worst, nodeTimeoutMs);
   const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;

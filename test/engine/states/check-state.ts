@@ -35,7 +35,7 @@ interface Cell {
 /** The cells of a state. Those that can share a topology come first. */
 function cellsOf(state: StateName): Cell[] {
   const column = STATE_NAMES.indexOf(state);
-  const { shapes = ['replication'] } = STATES[state];
+  const { shapes = ['replication'], shapeFor } = STATES[state];
   const rotation = ROTATION.filter((shape) => shapes.includes(shape));
   const cells = [...OUTCOMES_OF].map(([name, outcomes], row): Cell => {
     const [command, outcome] = [existing(COMMANDS[name]), existing(outcomes[column])];
@@ -43,7 +43,8 @@ function cellsOf(state: StateName): Cell[] {
     const sweeps = name === 'run' && state === 'left by a killed run';
     const changes = sweeps || (command.changes !== undefined && ['ok', 'warn'].includes(outcome));
     const rotated = existing(changes ? rotation[(row + column) % rotation.length] : shapes[0]);
-    const shape = command.shape && shapes.includes(command.shape) ? command.shape : rotated;
+    const needed = shapeFor?.[name] ?? command.shape;
+    const shape = needed && shapes.includes(needed) ? needed : rotated;
     return { name, command: sweeps ? { ...command, changes: 'data' } : command, outcome, shape, changes };
   });
   const rank = ({ changes, shape }: Cell): number => (changes ? 2 : Number(shape !== shapes[0]));

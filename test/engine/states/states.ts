@@ -15,6 +15,8 @@ import type { StateName } from './table';
 export interface State {
   /** The shapes that cells rotate through; by default all. Cells that change nothing share the first. */
   readonly shapes?: readonly [Shape, ...Shape[]];
+  /** Commands whose outcome in the table holds for only one shape. */
+  readonly shapeFor?: Readonly<Record<string, Shape>>;
   /** How a refusal, a warning or a failed check names this state. */
   readonly reason?: RegExp;
   /** What a refusal advises if no command can help. */
@@ -212,6 +214,8 @@ export const STATES: Readonly<Record<StateName, State>> = {
   },
   'exercise in progress': {
     shapes: ['replication', 'sentinel', 'cluster'],
+    // In the other shapes, no client can write yet. unfinished.test.ts checks those refusals.
+    shapeFor: { drill: 'replication' },
     reason: /exercise/i,
     advice: /in VS Code/,
     async reach(stage, shape) {

@@ -97,6 +97,17 @@ describe('a plan', () => {
     expect(refusal(planDrill(headless, first(headless), 'kill'))).toMatch(/no master is responding/);
   });
 
+  test('is refused if no sentinel can tell clients where the master is', () => {
+    const idle = observed(5, { ...sentinel(), views: [] }, { intended: 'sentinel' });
+    const stopped = observed(6, { kind: 'notRunning', since: 1 }, { intended: 'sentinel' });
+    const lost = topology('sentinel', [...replicated, idle, stopped]);
+    expect(refusal(planDrill(lost, first(lost), 'kill'))).toBe(
+      'no sentinel names a master, so clients already cannot write',
+    );
+    const found = topology('sentinel', [...replicated, idle, stopped, watcher(7)]);
+    expect(planned(planDrill(found, first(found), 'kill')).written.map(({ name }) => name)).toEqual(['n0']);
+  });
+
   test('nobody is killed who alone has the data, unless it is all on disk', () => {
     const lone = topology('replication', [observed(0, master())]);
     for (const persistence of ['none', 'rdb'] as const)

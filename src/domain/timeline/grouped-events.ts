@@ -74,8 +74,13 @@ export function belongs(f: Failover, event: TimelineEvent): boolean {
       return (
         part.node === f.old && (!f.promoted || (part.role === 'suspicion' && at - f.promoted.at <= ROUND_MS))
       );
-    case 'begin':
-      return !f.promoted && (f.old === undefined || part.old === undefined || part.old === f.old);
+    case 'begin': {
+      const isSameMaster = f.old === undefined || part.old === undefined || part.old === f.old;
+      if (!f.promoted) return isSameMaster;
+      // Each sentinel has its own connection, so a rival's request may be read after the leader's promotion.
+      const isLate = part.old !== undefined && part.old !== f.promoted.node && at - f.promoted.at <= ROUND_MS;
+      return isSameMaster && isLate;
+    }
     case 'promotion':
       return f.promoted === undefined || f.promoted.node === part.node;
     case 'follows':

@@ -166,7 +166,13 @@ export class Timeline {
     for (const { item, one } of this.#recent(Number.POSITIVE_INFINITY).reverse()) {
       if (at - one.note.at > CAUSE_MS) break;
       const { part } = one.note;
-      if (part?.shard !== shard || !('node' in part)) continue;
+      if (part?.shard !== shard) continue;
+      // A vote may be read before the request that it answers, which comes from another sentinel.
+      if (part.role === 'step' && one.note.kind === 'sentinel' && at - one.note.at <= ROUND_MS) {
+        this.#takeOut(item, one);
+        causes.unshift(one);
+      }
+      if (!('node' in part)) continue;
       if (old !== undefined && part.node !== old) continue;
       if (part.role === 'recovery') break;
       const justNow = part.role === 'follows' && old !== undefined && at - one.note.at <= ROUND_MS;

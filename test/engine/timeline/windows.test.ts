@@ -147,12 +147,15 @@ test('a failover that several windows have watched is one entry', { tags: ['rele
   await killNodes(fixture.monitor, [old.id], work());
   for (const app of apps) await see(app, topology, `${old.name} → `);
   // Both windows store their version and read the other's, which must not become a second entry.
-  for (const app of [...apps, ...apps]) {
-    const steps = () => entriesIn(app, topology).find(({ kind }) => kind === 'failover')?.steps?.length ?? 0;
-    await expect.poll(steps, { timeout: 30_000 }).toBeGreaterThan(5);
-    say(app, topology, text('a reason to write'));
-    await app.sessions.main.flush();
-  }
+  // A window that opens before the end has the last steps as an entry of its own, until it reads the whole.
+  for (const awaited of [/ is master$/, /^the failover is complete$/])
+    for (const app of apps) {
+      const steps = () =>
+        entriesIn(app, topology).flatMap(({ steps = [] }) => steps.map(({ what }) => render(what)));
+      await expect.poll(steps, { timeout: 30_000 }).toContainEqual(expect.stringMatching(awaited));
+      say(app, topology, text('a reason to write'));
+      await app.sessions.main.flush();
+    }
   const later = await openWindow(topology.id);
   await see(later, topology, `${old.name} → `);
   for (const app of [...apps, later]) {

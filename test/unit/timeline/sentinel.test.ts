@@ -90,6 +90,23 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     expect(half?.severity).toBe('warning');
   });
 
+  test.for(['012', '021', '102', '120', '201', '210'])(
+    'is one entry if a window that stood still reads the sentinels in the order %s',
+    (order) => {
+      const sentinels = recording.nodes.filter((n) => n.intended === 'sentinel').map((n) => n.name);
+      const end = recording.messages.find(([, , channel]) => channel === '+failover-end')?.[1] ?? 0;
+      const heard = recording.messages.filter(([, at]) => at <= end);
+      const [leader, , , master = ''] = heard.find(([, , channel]) => channel === '+try-failover') ?? [];
+      const rival = sentinels.find((name) => name !== leader) ?? '';
+      const withRival = [[rival, 0, '+try-failover', master] as const, ...heard];
+      const messages = [...order]
+        .flatMap((digit) => withRival.filter(([by]) => by === sentinels[Number(digit)]))
+        .map(([by, , channel, payload], i) => [by, end + i, channel, payload] as const);
+      const told = play({ ...recording, messages }, end + messages.length).latest(200);
+      expect(gist(told.map((e) => render(e.what)))).toEqual([`${old} → ${promoted}: a new master after T`]);
+    },
+  );
+
   test('leaves no address and no run id in the words', () => {
     const all = entries.flatMap(read).join('\n');
     expect(all).not.toMatch(/\d+\.\d+\.\d+\.\d+|[0-9a-f]{16}/);

@@ -5,6 +5,7 @@ import { verifyTopology } from '../../../src/app/verify/verify';
 import { render } from '../../../src/domain/text';
 import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';
+import { ensureImages } from '../../lab/images';
 
 const sentinel = (...lines: string[]): string[] => [
   'sh',
@@ -21,8 +22,9 @@ const doubtsOf = ({ conditions = [] }: Pick<Diagnosis, 'conditions'>): string[] 
 test('sentinels of Redis 6.2 that may not ask for votes fail the check, until they may', {
   tags: ['release'],
 }, async () => {
-  const project = await UserProject.create();
   const image = 'redis:6.2';
+  await ensureImages([image], () => {});
+  const project = await UserProject.create();
   await project.service('a', SERVER, { image });
   await project.service('b', `${SERVER} --replicaof ${await project.ip('a')} 6379`, { image });
   await project.says('b', 'INFO replication', /link_status:up/);

@@ -136,7 +136,7 @@ test.each([
   for (const name of CLUSTER) await project.says(name, 'PING', /PONG/);
   expect(
     (await project.lab('repair', 'a', '--yes', '--write', '--strategy', 'masters-only')).stdout,
-  ).toContain('Changed compose.yaml');
+  ).toContain('Repaired the running servers, and changed compose.yaml.');
   if (init === '') {
     await project.compose('up', '--detach');
     expect(await project.compose('run', '--rm', 'create-cluster')).not.toContain('ERR');

@@ -134,9 +134,10 @@ describe('the linter', () => {
     const files = new ComposeFiles({ 'compose.yaml': MOUNTING, 'conf/r.conf': CONF });
     await files.open();
     await files.shows(IN_CONF);
-    const first = window.tabGroups.activeTabGroup.activeTab;
     await files.open('conf/r.conf');
-    await window.tabGroups.close(first ?? []);
+    // Looked up only now, because the editor may replace its tab objects when another file opens.
+    const first = window.tabGroups.activeTabGroup.tabs.find(({ label }) => label === 'compose.yaml');
+    assert.ok(first && (await window.tabGroups.close(first)));
     await files.type('conf/r.conf', 'port', '\nport');
     await files.shows(IN_CONF.replace(':2', ':3'));
     await closeEditors();

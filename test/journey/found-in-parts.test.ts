@@ -15,9 +15,12 @@ journey(
     const hand = new ByHand();
     try {
       await hand.run('main', '--net', await hand.network('one'), IMAGE);
-      const lost = ['redis-server', '--replicaof', '127.0.0.1', '6379', '--replica-read-only', 'no'];
+      const lost = ['redis-server', '--replicaof', '127.0.0.1', '6379'];
       await hand.run('copy', '--net', await hand.network('other'), IMAGE, ...lost);
       await hand.until('it has a key', async () => (await hand.cli('main', 'SET', 'a', 'kept')) === 'OK');
+      // In its command, this would be a choice that Repair All leaves alone.
+      const makeWritable = () => hand.cli('copy', 'CONFIG', 'SET', 'replica-read-only', 'no');
+      await hand.until('it is writable', async () => (await makeWritable()) === 'OK');
 
       await seeRow(workbench, hand.name('main'), 'Replication: 1 master, 0 replicas');
       await workbench.chooseFromMenu(

@@ -98,7 +98,8 @@ describe('a plan', () => {
   });
 
   test('is refused if no sentinel can tell clients where the master is', () => {
-    const idle = observed(5, { ...sentinel(), views: [] }, { intended: 'sentinel' });
+    const withoutViews = { ...sentinel(), views: [] };
+    const idle = observed(5, withoutViews, { intended: 'sentinel' });
     const stopped = observed(6, { kind: 'notRunning', since: 1 }, { intended: 'sentinel' });
     const lost = topology('sentinel', [...replicated, idle, stopped]);
     expect(refusal(planDrill(lost, first(lost), 'kill'))).toBe(

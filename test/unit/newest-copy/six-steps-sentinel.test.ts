@@ -5,7 +5,8 @@ import { checkEveryState } from './every-state';
 
 const setups = SETUPS.filter(({ shape }) => shape === 'sentinel');
 
-test('within six steps, no command loses a write in any sentinel setup', {
-  tags: ['release'],
-  timeout: 30 * 60_000,
-}, () => checkEveryState(setups, 6));
+const options = { tags: ['release'], timeout: 30 * 60_000 };
+
+test('within six steps, no command loses a write in any sentinel setup', options, () =>
+  checkEveryState(setups, 6),
+);

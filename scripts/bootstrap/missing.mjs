@@ -44,7 +44,11 @@ export function reportMissing(script, args) {
  * @returns {string | undefined} what it said, if it failed
  */
 function failureOf(program, ...args) {
-  const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 });
+  const options = /** @type {const} */ ({ encoding: 'utf8', timeout: 30_000 });
+  // On Windows, only a shell can start a .cmd file, such as a wrapper for Docker in WSL.
+  const { status, stdout, stderr, error } = program.endsWith('.cmd')
+    ? spawnSync([`"${program}"`, ...args].join(' '), { ...options, shell: true })
+    : spawnSync(program, args, options);
   return status === 0 ? undefined : (error?.message ?? (stderr.trim() || stdout.trim()).replace(/\s+/g, ' '));
 }
 

@@ -252,6 +252,27 @@ test('the header says what it is, on which engine, and whether its servers speak
   await o.close();
 });
 
+test('a fact beside a long name is shown whole or not at all', async () => {
+  const o = await open();
+  const healthy = cluster({ name: 'orders-of-the-european-shops' });
+  await o.show({ ...healthy, nodes: healthy.nodes.map((node, i) => (i === 1 ? stopped(node) : node)) });
+  const seen = new Set<string>();
+  for (let width = 700; width <= 1400; width += 20) {
+    await o.page.setViewportSize({ width, height: 700 });
+    const state = await bar(o)
+      .locator('.facts')
+      .evaluate((facts) => {
+        const box = facts.getBoundingClientRect();
+        const { top = 0, right = 0 } = facts.firstElementChild?.getBoundingClientRect() ?? {};
+        if (top >= box.bottom || box.width === 0) return 'hidden';
+        return right > box.right + 1 ? 'cut off' : 'whole';
+      });
+    seen.add(state);
+  }
+  expect([...seen].sort()).toEqual(['hidden', 'whole']);
+  await o.close();
+});
+
 test('the conditions of a failover are one line that expands, with the reason for each doubt', async () => {
   const o = await open();
   await o.show(sentinel());

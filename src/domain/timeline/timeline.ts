@@ -160,7 +160,10 @@ export class Timeline {
     Object.assign(item, { entry: failoverEntry(failover), events, revision: this.#revision });
   }
 
-  /** Removes and returns the events that led to the failover of a master, back to its last recovery. */
+  /**
+   * Removes and returns the events that led to the failover of a master, back to its last recovery, and those of the
+   * failover's own steps that were read before it began.
+   */
   #takeCauses(shard: number, old: string | undefined, at: number): ReportedEvent[] {
     const causes: ReportedEvent[] = [];
     for (const { item, one } of this.#recent(Number.POSITIVE_INFINITY).reverse()) {

@@ -11,7 +11,7 @@ import { openSlots } from '../slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Persistence, type Shape, sharesNetwork } from '../spec';
 import { joinTexts, type Text, text } from '../text';
-import { observedRole, ownSlots, topologyStructure } from '../topology';
+import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../topology';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {
@@ -78,13 +78,12 @@ export function planDrill(
   const isMaster = observedRole(node) === 'master';
   const objection = kind.objection?.({ isMaster, persistence, hasOnlyCopy: hasTheOnlyCopy(snapshot, node) });
   if (objection) return objection;
+  const outage = whyClientsCannotWrite(snapshot);
+  if (outage) return outage;
   const neighbors = kind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
   // Clients notice the loss of a master most.
   const worst = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
   const written = mastersToWriteTo(snapshot, worst);
-  if (written.length === 0) return text('no master is responding, so clients already cannot write');
-  if (snapshot.shape === 'sentinel' && sentinelViews(snapshot).length === 0)
-    return text('no sentinel names a master, so clients already cannot write');
   const others = [node, ...neighbors].filter((one) => one !== worst);
   const usual = rescueOf(withSilent(others, snapshot), worst, nodeTimeoutMs);
   const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;
@@ -148,11 +147,28 @@ function hasTheOnlyCopy(snapshot: TopologySnapshot, node: NodeSnapshot): boolean
   );
 }
 
-function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeSnapshot[] {
-  const own = shardFor(snapshot, node.id)?.master;
+/** A drill can measure nothing if its clients cannot write even before the fault. */
+export function whyClientsCannotWrite(snapshot: TopologySnapshot): Text | undefined {
+  if (writableMasters(snapshot).length === 0)
+    return text('no master is responding, so clients already cannot write');
+  if (snapshot.shape === 'sentinel' && sentinelViews(snapshot).length === 0)
+    return text('no sentinel names a master, so clients already cannot write');
+  return undefined;
+}
+
+function writableMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const masters = topologyStructure(snapshot).shards.flatMap(({ master }) => master ?? []);
-  const able = snapshot.shape === 'cluster' ? masters.filter((m) => ownSlots(m).length > 0) : masters;
-  return able.sort((a, b) => Number(b === own) - Number(a === own)).slice(0, WRITTEN);
+  return snapshot.shape === 'cluster' ? masters.filter((master) => ownSlots(master).length > 0) : masters;
+}
+
+function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeSnapshot[] {
+  // Clients follow the sentinels, so they never reach another node that also calls itself master.
+  const named = snapshot.shape === 'sentinel' && sentinelsMaster(snapshot);
+  if (named) return [named];
+  const own = shardFor(snapshot, node.id)?.master;
+  return writableMasters(snapshot)
+    .sort((a, b) => Number(b === own) - Number(a === own))
+    .slice(0, WRITTEN);
 }
 
 function stepsOf({

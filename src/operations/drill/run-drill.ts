@@ -5,7 +5,7 @@ import type { Engine } from '../../docker/engine';
 import { LABEL } from '../../docker/labels';
 import type { DrillReport, Occurrence } from '../../domain/drill/drill-result';
 import type { DrillRecord } from '../../domain/drill/interrupted-drill';
-import { type DrillPlan, planDrill } from '../../domain/drill/plan-drill';
+import { type DrillPlan, planDrill, whyClientsCannotWrite } from '../../domain/drill/plan-drill';
 import type { DrillStage } from '../../domain/drill/running-drill';
 import { isSingleServer, noFailoverTried, TRY_A_FAILOVER } from '../../domain/drill/single-server';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
@@ -64,11 +64,17 @@ export async function planPossibleDrill(
   const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
   if (!('steps' in plan))
     throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
-      next: isSingleServer(topology) ? TRY_A_FAILOVER : undefined,
+      next: adviceAfterRefusal(topology),
     });
   if (FAULT_KINDS[fault].stopsServer)
     assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
   return plan;
+}
+
+function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
+  if (isSingleServer(topology)) return TRY_A_FAILOVER;
+  if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
+  return undefined;
 }
 
 /**

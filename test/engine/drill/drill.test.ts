@@ -14,6 +14,7 @@ import { LABEL } from '../../../src/docker/labels';
 import { type DrillResult, drillOutcome, longestWait } from '../../../src/domain/drill/drill-result';
 import { Cancelled } from '../../../src/domain/failure';
 import { disconnects, type Fault } from '../../../src/domain/faults/faults';
+import { sentinelViews } from '../../../src/domain/health/node-health';
 import { topologyHealth } from '../../../src/domain/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../src/domain/spec';
@@ -151,6 +152,30 @@ describe('a replication group', () => {
     await fixture.see(t.id, 'it runs again', 10_000, (s) => topologyHealth(s).level === 'ok');
     await expectWell(t);
   }, 120_000);
+});
+
+test('beside a master that the sentinels do not know, only theirs is written to', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
+  const t = await create('sentinel', 'redis:8.0', quick as Partial<Spec>);
+  const { shards, sentinels } = topologyStructure(t);
+  const [stray, heir] = shards[0]?.replicas ?? [];
+  if (!stray || !heir) throw new Error('too few replicas');
+  await fixture.run(stray, 'REPLICAOF', 'NO', 'ONE');
+  const replication = async () => String(await fixture.run(masterOf(t), 'INFO', 'replication'));
+  await expect.poll(replication).toContain('connected_slaves:1');
+  for (const sentinel of sentinels) await fixture.run(sentinel, 'SENTINEL', 'RESET', '*');
+  const known = async () =>
+    sentinelViews(await fixture.monitor.query(t.id)).map(({ view }) => [
+      view.replicas.length,
+      view.otherSentinels.length,
+    ]);
+  await expect.poll(known, { timeout: 30_000 }).toEqual(sentinels.map(() => [1, sentinels.length - 1]));
+
+  const { felt, masterAfter } = await run(t, masterOf(t), 'freeze');
+  expect(felt.map((client) => client.master)).toEqual([masterOf(t).name]);
+  expect(masterAfter).toBe(heir.name);
 });
 
 test('a master that is full refuses writes, evicts nothing, and has its old limit afterwards', {

@@ -19,6 +19,7 @@ test.for(['sentinel', 'cluster'] as const)(
     const { code, output } = await runInProcess('drill', subject.argument, subject.replica(0));
     expect(output).toMatch(/exercise/i);
     expect(output).toContain('so clients already cannot write');
+    expect(output).toMatch(/status.* to see what is wrong/);
     expect(code).toBe(1);
   },
 );

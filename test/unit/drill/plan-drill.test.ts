@@ -109,6 +109,13 @@ describe('a plan', () => {
     expect(planned(planDrill(found, first(found), 'kill')).written.map(({ name }) => name)).toEqual(['n0']);
   });
 
+  test('writes only to the master that the sentinels name, whichever node fails', () => {
+    const stray = observed(2, master());
+    const t = topology('sentinel', [...replicated, stray, watcher(5), watcher(6), watcher(7)]);
+    for (const victim of [first(t), stray])
+      expect(planned(planDrill(t, victim, 'freeze')).written.map(({ name }) => name)).toEqual(['n0']);
+  });
+
   test('nobody is killed who alone has the data, unless it is all on disk', () => {
     const lone = topology('replication', [observed(0, master())]);
     for (const persistence of ['none', 'rdb'] as const)

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { programsOutcome } from '../../../src/domain/programs/programs-outcome';
 import { render } from '../../../src/domain/text';
 import {
@@ -178,6 +178,36 @@ test('the interruption is that of the work that returns last', () => {
     ...every(100, [FAULT + 12_000, END], 'RPUSH orders 1', SECOND),
   ]);
   expect(found).toMatchObject({ verdict: 'survived', silentMs: 12_000 });
+});
+
+describe.each(Object.entries({ forwarded, sampled, counted }))('a cache, %s', (_, observe) => {
+  const MISS = { reply: '$-1' };
+  const lastFillAt = FAULT + 15_000;
+  const warmingUp = [
+    ...every(300, BEFORE, (i) => `GET page:${i}`, MISS),
+    ...every(300, BEFORE, (i) => `SET page:${i} 1`),
+    ...always(100, 'GET page:0'),
+  ];
+
+  test('that has its last miss long after the failover was not interrupted until then', () => {
+    const found = observe([
+      ...warmingUp,
+      { at: lastFillAt, line: 'GET page:99', ...MISS },
+      { at: lastFillAt, line: 'SET page:99 1' },
+    ]);
+    expect(found?.verdict).toBe('survived');
+    expect(found?.silentMs).toBeGreaterThan(4000);
+    expect(found?.silentMs).toBeLessThan(6000);
+  });
+
+  test('whose misses go unfilled was interrupted until its writes return', () => {
+    const found = observe([
+      ...warmingUp,
+      ...every(300, AFTER, (i) => `GET page:${i + 100}`, MISS),
+      ...every(300, [lastFillAt, END], (i) => `SET page:${i + 100} 1`),
+    ]);
+    expect(found?.silentMs).toBeGreaterThan(14_000);
+  });
 });
 
 test('a program that waits for its own lock on the new master has not hung on the old one', () => {

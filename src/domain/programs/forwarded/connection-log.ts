@@ -266,6 +266,7 @@ export class ConnectionLog implements ConnectionListener {
     const { recoveredAt } = this.#log;
     const counted = program.trackers.add(command, reply, workload, this.#connection, recoveredAt);
     if (counted[0]?.isInTrouble) return false;
+    if (counted[0]?.isIdle && recoveredAt < command.sentAt) workload.endTrouble(recoveredAt);
     if (trackers.size > MAX_TRACKERS) trackers.clear();
     for (const tracker of counted) {
       if (!trackers.has(tracker)) program.clients.add(libraryOf(this.#connection), tracker.label);

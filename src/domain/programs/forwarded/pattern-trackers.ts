@@ -140,6 +140,7 @@ export class PatternTrackers {
 
   /**
    * Records a reply of a node that clients should use.
+   * @param nodeMisses how many reads have found nothing since the recovery, for observers that see no replies
    * @returns the trackers that count it, that of its own key pattern first
    */
   add(
@@ -148,12 +149,15 @@ export class PatternTrackers {
     workload: Workload,
     { node, database }: { readonly node: string; readonly database: number },
     recoveredAt: number,
+    nodeMisses?: number,
   ): PatternTracker[] {
     const [own, catchAll] = this.#find(command, workload, database);
     const at = workload.waits ? repliedAt : command.sentAt;
     this.since = Math.min(this.since, at);
     const answer = kind === 'null' && !MAY_BE_EMPTY.test(command.name) ? 'null' : 'value';
+    const misses = nodeMisses ?? this.#misses.get(own.pattern) ?? 0;
     if (code === undefined) this.#followCache(own, catchAll, answer === 'null');
+    for (const tracker of [own, catchAll]) tracker.isIdle = tracker.fillsCache && misses < REGULAR_BURSTS;
     const recovery = this.#recoveryOf(workload.shard, recoveredAt, at);
     const trackers =
       own === catchAll || own.baseline || this.#faultAt === undefined ? [own] : [own, catchAll];

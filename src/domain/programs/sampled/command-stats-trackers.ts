@@ -49,6 +49,10 @@ interface Shard {
   servedAt?: number;
 }
 
+/** Whether a command may only write what reads have missed. The first sample may have come between the two. */
+const followsMisses = ({ tracker, count }: Counted, { misses }: Shard): boolean =>
+  /^SET(?:EX)?$/.test(tracker.label) && count <= misses.before + 1;
+
 /** What is known about a program from its connections. */
 export interface SampledSender {
   /** The keys under which it is listed. */
@@ -141,6 +145,7 @@ export class CommandStatsTrackers {
       }
       if (at >= this.recoveredAt) shard.servedAt ??= at;
       const recovery = { at: this.recoveredAt, servedAt: shard.servedAt ?? at };
+      command.tracker.isIdle = followsMisses(command, shard) && shard.misses.after < REGULAR_BURSTS;
       if (done > 0) command.tracker.serve(node, at, 'value', recovery, done);
       const code = refused > 0 ? this.#errorOf(name, command, growth) : undefined;
       if (code === undefined) continue;
@@ -182,9 +187,10 @@ export class CommandStatsTrackers {
     { keys }: SampledSender,
     connections: 'all' | 'fewer' | undefined,
     shard: Shard,
-    { tracker, senders, count }: Counted,
+    command: Counted,
     now: number,
   ): WorkEvidence | undefined {
+    const { tracker, senders } = command;
     const sendersWith = (least: number): string[] =>
       [...senders].flatMap(([key, { samples }]) => (samples >= least ? key : []));
     const regular = sendersWith(Math.max(1, REGULAR_SHARE * shard.samples));
@@ -209,9 +215,7 @@ export class CommandStatsTrackers {
       own.kind === 'command'
     )
       return { ...own, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
-    // The first sample may have come between a miss and its write.
-    const mayFillCache =
-      /^SET(?:EX)?$/.test(tracker.label) && count <= shard.misses.before + 1 && connections === 'all';
+    const mayFillCache = followsMisses(command, shard) && connections === 'all';
     if (mayFillCache && shard.misses.after < REGULAR_BURSTS) return { ...own, baseline: undefined };
     // A consumer whose connection is in use again may be busy with a long job.
     const mayRest = (own.kind === 'blocking' && connections === 'all') || mayFillCache;

@@ -27,6 +27,8 @@ export class MonitorTrackers {
   readonly #workloads = new Map<string, Workload>();
   /** When a read on each node last found no key. */
   readonly #missedAt = new Map<string, number>();
+  /** How many reads on each shard have found no key since the recovery. */
+  readonly #missesAfter = new Map<number, number>();
 
   needsWatching(now: number): boolean {
     return [...this.#programs.values()].some((trackers) => trackers.needsWatching(now));
@@ -49,6 +51,8 @@ export class MonitorTrackers {
     if (!executed) return senders;
     if (misses > 0) this.#missedAt.set(node, at);
     const mayMiss = at - (this.#missedAt.get(node) ?? 0) < MISS_WITHIN_MS;
+    const missesAfter = at >= recoveredAt ? (this.#missesAfter.get(shard) ?? 0) + misses : 0;
+    this.#missesAfter.set(shard, missesAfter);
     const owners = new Map(
       [...connected].flatMap(([key, clients]) => clients.map((one) => [addressOf(one), key])),
     );
@@ -61,7 +65,14 @@ export class MonitorTrackers {
       if (blocks || (waiting.has(name) && !waitsOnRequest(name))) continue;
       const reply = { kind: mayMiss ? 'null' : 'value', code: undefined, at: sentAt } as const;
       const trackers = getOrCreate(this.#programs, program, () => new PatternTrackers());
-      trackers.add(command, reply, this.#workloadOf(one, shard), { node, database }, recoveredAt);
+      trackers.add(
+        command,
+        reply,
+        this.#workloadOf(one, shard),
+        { node, database },
+        recoveredAt,
+        missesAfter,
+      );
     }
     return senders;
   }

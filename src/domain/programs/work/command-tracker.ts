@@ -31,6 +31,8 @@ export class CommandTracker {
   node: string | undefined;
   /** Whether it has met an error or a broken connection since it was last served. */
   isInTrouble = false;
+  /** Whether it has had nothing to do, like the writes to a cache without misses. It is then not late either. */
+  isIdle = false;
   #before = { gapMs: 0, perSecond: 0, at: 0 };
   #outage = { from: 0, ms: 0 };
   /** Its highest rate since the recovery. Work that was back in full may get less for reasons of its own. */
@@ -66,6 +68,7 @@ export class CommandTracker {
     // The program's first work shows when its client was back. This only adds to that if it came clearly later.
     const { gapMs } = this.#before;
     const isLate =
+      !this.isIdle &&
       this.arrivals.timesSince(recovery.at) <= 2 &&
       at - Math.max(lastAt, recovery.servedAt) > this.baseline.lateMs;
     const ms = at - lastAt - gapMs;

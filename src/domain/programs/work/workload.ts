@@ -172,9 +172,18 @@ export class Workload {
     this.#presumed = undefined;
   }
 
+  /** It has had nothing to send, so its trouble lasted only until it could have been served. */
+  endTrouble(at: number): void {
+    if (this.#isTimed && this.troubleSince !== undefined) this.#noteOutage(this.troubleSince, at);
+    this.troubleSince = undefined;
+  }
+
+  #noteOutage(from: number, to: number): void {
+    if (to - from > this.longestOutage.ms) this.longestOutage = { from, ms: to - from };
+  }
+
   serve(node: string, sentAt: number, at: number, commands = 1): void {
-    const from = this.#isTimed ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt;
-    if (at - from > this.longestOutage.ms) this.longestOutage = { from, ms: at - from };
+    this.#noteOutage(this.#isTimed ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt, at);
     this.troubleSince = undefined;
     this.refusal = undefined;
     this.#presumed = undefined;

@@ -46,9 +46,6 @@ function attempt(int $unit): bool
             throw new RuntimeException($client->getLastError() ?? 'no reply');
         }
         $reply === [] ? note('ok', '-', 1000) : note('ok', (string) ($reply[1] ?? $unit));
-        if ($habit === 'per-request') {
-            $client = null;
-        }
         return true;
     } catch (Throwable $error) {
         note('error', $error->getMessage());
@@ -73,7 +70,15 @@ if ($habit === 'slow-start') {
     sleep(10);
 }
 for ($unit = 1; ; $unit++) {
-    if (!(attempt($unit) && str_starts_with($habit, 'consumer'))) {
+    if ($habit === 'per-request') {
+        // As under PHP-FPM, a crash costs one request. phpredis 5.3 can crash when a master that has just returned redirects it.
+        if (pcntl_fork() === 0) {
+            attempt($unit);
+            exit;
+        }
+        pcntl_wait($status);
+        usleep(250_000);
+    } elseif (!(attempt($unit) && str_starts_with($habit, 'consumer'))) {
         usleep($habit === 'quiet' ? 2_500_000 : 250_000);
     }
 }

@@ -39,7 +39,11 @@ async function truthOf(
   const waiting = await data.lrange(`${habit}:{b}:jobs`, 0, -1);
   const added = new Set(producer?.unitsUntil(Date.now()).filter((unit) => !waiting.includes(unit)));
   const counts = (unit: string): boolean => (producer ? unit === NO_JOB || added.has(unit) : !lost.has(unit));
-  const waits = [...own.waits(from, to, counts), ...(producer?.waits(from, to) ?? [])];
+  const waits = [
+    ...own.waits(from, to, counts),
+    ...own.heartbeatWaits(from, to),
+    ...(producer?.waits(from, to) ?? []),
+  ];
   const wasWaitingAt = (moment: number, forMs: number): boolean =>
     waits.some(({ since, until, ms }) => since < moment && until >= moment && ms > forMs);
   // A lock expires whether or not the old master returns.

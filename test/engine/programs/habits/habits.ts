@@ -1,4 +1,5 @@
-// Ordinary programs in five languages, and what their own logs say. Each prints "TIME ok UNIT" or "TIME error MESSAGE".
+// Ordinary programs in five languages, and what their own logs say. Each prints "TIME ok UNIT" or "TIME error MESSAGE",
+// and its heartbeat "TIME beat -".
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -94,13 +95,15 @@ interface Wait {
 /** What one process has logged. */
 export class OwnLog {
   readonly done: { readonly at: number; readonly unit: string }[] = [];
+  readonly #beats: number[] = [];
   lastError: string | undefined;
   /** Logged by programs whose pauses are random, so that gaps say nothing. */
   longestWaitMs = 0;
 
   add(line: string): void {
-    const [, at, result, detail = ''] = /^(\d{13}) (ok|error|waited) (.*)/.exec(line) ?? [];
+    const [, at, result, detail = ''] = /^(\d{13}) (ok|error|waited|beat) (.*)/.exec(line) ?? [];
     if (result === 'ok') this.done.push({ at: Number(at), unit: detail });
+    if (result === 'beat') this.#beats.push(Number(at));
     if (result === 'error') this.lastError = detail;
     if (result === 'waited') this.longestWaitMs = Math.max(this.longestWaitMs, Number(detail));
   }
@@ -121,15 +124,25 @@ export class OwnLog {
     const times = this.done
       .filter(({ at, unit }, i) => at <= to && counts(unit) && isLast(unit, i))
       .map(({ at }) => at);
-    const before = times.filter((at) => at <= from);
-    const gaps = before.slice(1).map((at, i) => at - (before[i] ?? at));
-    const usualMs = gaps.length > 0 ? median(gaps.slice(-5)) : PAUSE_MS;
-    const moments = [before.at(-1) ?? from, ...times.filter((at) => at > from), to];
-    return moments.slice(1).map((until, i) => {
-      const since = moments[i] ?? until;
-      return { since, until, ms: Math.max(0, until - since - usualMs) };
-    });
+    return waitsBetween(times, from, to);
   }
+
+  /** The same for its heartbeat. If that has a client of its own, it finds the new master at a time of its own. */
+  heartbeatWaits(from: number, to: number): Wait[] {
+    const times = this.#beats.filter((at) => at <= to);
+    return times.length > 0 ? waitsBetween(times, from, to) : [];
+  }
+}
+
+function waitsBetween(times: readonly number[], from: number, to: number): Wait[] {
+  const before = times.filter((at) => at <= from);
+  const gaps = before.slice(1).map((at, i) => at - (before[i] ?? at));
+  const usualMs = gaps.length > 0 ? median(gaps.slice(-5)) : PAUSE_MS;
+  const moments = [before.at(-1) ?? from, ...times.filter((at) => at > from), to];
+  return moments.slice(1).map((until, i) => {
+    const since = moments[i] ?? until;
+    return { since, until, ms: Math.max(0, until - since - usualMs) };
+  });
 }
 
 /** Starts a process that ends with the signal, or else with the test. */

@@ -135,6 +135,8 @@ func beat(client redis.UniversalClient) {
 	for ; ; time.Sleep(170 * time.Millisecond) {
 		if client.Set(ctx, units+":beat", time.Now().UnixMilli(), 0).Err() != nil {
 			lookAgain(client)
+		} else {
+			log("beat", "-", 0)
 		}
 	}
 }

@@ -82,7 +82,11 @@ async function repeatWhilePrompt(work) {
 }
 
 async function beat(client) {
-  for (; ; await sleep(170)) await client.set(`${units}:beat`, Date.now()).catch(() => {});
+  for (; ; await sleep(170))
+    await client.set(`${units}:beat`, Date.now()).then(
+      () => log('beat'),
+      () => {},
+    );
 }
 
 /** Takes a new client after each error. The old one sends nothing more, but is not closed. */

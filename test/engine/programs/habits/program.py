@@ -86,6 +86,7 @@ def beat(client):
     while True:
         with contextlib.suppress(redis.RedisError, redis.exceptions.RedisClusterException):
             client.set(units + ":beat", int(time.time() * 1000))
+            log("beat")
         time.sleep(0.17)
 
 

@@ -24,6 +24,7 @@ testEntry('Celery', {
 testEntry('RQ', {
   file: 'rq.sh',
   incurable: /lost no write.*a subscription does not notice.*No cure is\sknown/s,
+  variants: [{ title: 'during a job', failure: 'silentEndpoint', argument: 'busy' }],
   command: async (source) => {
     const python = await pythonWith(...PACKAGES);
     return [...python.slice(0, -1), `PYTHON=${python.at(-1)}`, 'sh', await scriptFile('rq.sh', source)];

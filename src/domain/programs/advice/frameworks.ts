@@ -169,10 +169,19 @@ export const CELERY: Framework = {
 /** RQ waits 15 s less than this for a job, and sets its own socket timeout 10 s above that wait. */
 const RQ_WORKER = 'while true; do rq worker --worker-ttl 16; sleep 1; done';
 
-const RQ_RESTARTS = [
+const RQ_HOW = text(
+  'Start the worker like this, with your own arguments. It can exit when Redis fails, so your supervisor must always restart it. RQ overrides socket_timeout.',
+);
+
+const RQ_RESTARTS = [{ how: RQ_HOW, line: () => RQ_WORKER }];
+
+/** A job runs in a process with a connection of its own. That one times out first, and then the worker's. */
+const RQ_TIMES_OUT = [
   {
     how: text(
-      'Start the worker like this, with your own arguments. It can exit when Redis fails, so your supervisor must always restart it. RQ overrides socket_timeout.',
+      '{0} During a job, the worker needs two timeouts to recover, so drill it with {1}.',
+      RQ_HOW,
+      '--hold 30s',
     ),
     line: () => RQ_WORKER,
   },
@@ -189,7 +198,7 @@ export const RQ: Framework = {
   tested: { version: '3.1', cures: ['silentEndpoint', 'stopped'] },
   client: REDIS_PY,
   cures: {
-    silentEndpoint: RQ_RESTARTS,
+    silentEndpoint: RQ_TIMES_OUT,
     subscription: RQ_STAYS_SUBSCRIBED,
     stopped: RQ_RESTARTS,
     exit: RQ_RESTARTS,

@@ -1,4 +1,4 @@
-# A worker, and a program that gives it a job twice a second. If it is busy, a job takes that long.
+# A worker, and a program that gives it a job twice a second. With the argument "busy", each job takes half a second.
 export RQ_REDIS_URL="$REDIS_URL"
 rq() { "$PYTHON" -m rq.cli "$@" --logging_level WARNING; }
 

@@ -15,7 +15,7 @@ export interface NodeState {
   /** When it last answered, ms since 1970; 0: never. */
   readonly at: number;
   readonly role: 'master' | 'replica' | undefined;
-  /** Id of the last master to which it had a working link. */
+  /** Id of the last master to which it had a working link, since it last was a master itself. */
   readonly following: string | undefined;
   readonly linkUp: boolean;
   readonly syncing: boolean;
@@ -49,6 +49,7 @@ export function sightingOf(node: NodeSnapshot, snapshot: TopologySnapshot, befor
   if (answer.kind !== 'data') return before;
   const { replication, cluster } = answer;
   const linkUp = replication.role === 'replica' && replication.link === 'up';
+  const followed = replication.role === 'master' ? undefined : before.following;
   const sync = fullSyncOf(node, snapshot);
   // A view stays the same object while its content is unchanged, so there is nothing new in it.
   const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
@@ -57,7 +58,7 @@ export function sightingOf(node: NodeSnapshot, snapshot: TopologySnapshot, befor
     reach: 'answers',
     at: answer.at,
     role: replication.role,
-    following: linkUp ? (masterOf(node, snapshot)?.id ?? before.following) : before.following,
+    following: linkUp ? (masterOf(node, snapshot)?.id ?? followed) : followed,
     linkUp,
     syncing: sync === 'accepted',
     unlisted: linkUp || sync === 'accepted' ? 0 : before.unlisted + Number(sync === 'unlisted'),
@@ -155,7 +156,7 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   const shard = shardOf(snapshot, now.following, node.id);
   if (now.linkUp) {
     const master = now.following;
-    const isNew = master !== before.following || before.role === 'master';
+    const isNew = master !== before.following;
     if (master === undefined || (before.linkUp && !isNew)) return [];
     const what = isNew
       ? text('{0} follows {1}', node.name, nameOf(master))

@@ -93,6 +93,15 @@ test('a promotion by hand is one entry: who, and who follows', () => {
   ]);
 });
 
+test('a master that hands back follows its former master anew, although its link takes a moment', () => {
+  const w = watch();
+  w.round({ 0: master(), 1: replica(0) });
+  w.round({ 1: master(), 0: replica(1) });
+  w.round({ 0: master() }, 60_000);
+  w.round({ 1: replica(0, 'down') });
+  expect(w.round({ 1: replica(0) }).at(-1)).toMatch(/ n1 follows n0$/);
+});
+
 test('a master that handed over and follows is the end of it; one that was dead is another story', () => {
   const handed = watch();
   handed.round({ 0: master(), 1: replica(0) });

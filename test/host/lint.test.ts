@@ -16,6 +16,8 @@ const MOUNTING = BROKEN.replace(
 const CONF = 'port 6379\nreplicaof 127.0.0.1 6379\n';
 const IN_CONF = `${join('conf', 'r.conf')}:2 master-address`;
 
+const withGbk = (content: string) => Buffer.from(`${content}# \xb4\xd3\xbf\xe2\n`, 'latin1');
+
 async function openBroken(content: string | Buffer = BROKEN) {
   const files = new ComposeFiles({ 'compose.yaml': content });
   const document = await files.open();
@@ -79,19 +81,29 @@ describe('the linter', () => {
     assert.equal(conf.getText(), CONF.replace('127.0.0.1', 'master'));
   });
 
-  for (const [what, encode] of [
-    [
-      'a byte order mark and CRLF',
-      (content: string) => Buffer.from(`\uFEFF${content.replaceAll('\n', '\r\n')}`),
-    ],
-    ['a comment in GBK', (content: string) => Buffer.from(`${content}# \xb4\xd3\xbf\xe2\n`, 'latin1')],
-  ] as const)
-    it(`keeps ${what} @long`, async () => {
-      const { files, document } = await openBroken(encode(BROKEN));
-      await files.choose('Fix all', CodeActionKind.SourceFixAll);
-      if (document.isDirty) await document.save();
-      assert.deepEqual(readFileSync(document.fileName), encode(FIXED));
-    });
+  it('keeps a byte order mark and CRLF @long', async () => {
+    const encode = (content: string) => Buffer.from(`\uFEFF${content.replaceAll('\n', '\r\n')}`);
+    const { files, document } = await openBroken(encode(BROKEN));
+    await files.choose('Fix all', CodeActionKind.SourceFixAll);
+    await document.save();
+    assert.deepEqual(readFileSync(document.fileName), encode(FIXED));
+  });
+
+  it('keeps a comment in GBK in a mounted file @long', async () => {
+    const files = new ComposeFiles({ 'compose.yaml': MOUNTING, 'conf/r.conf': withGbk(CONF) });
+    await files.open();
+    await files.shows(IN_CONF);
+    await files.choose('Fix all', CodeActionKind.SourceFixAll);
+    await workspace.saveAll();
+    const fixed = withGbk(CONF.replace('127.0.0.1', 'master'));
+    assert.deepEqual(readFileSync(files.uri('conf/r.conf').fsPath), fixed);
+  });
+
+  it('marks a comment in GBK in the Compose file, which Compose rejects @long', async () => {
+    const files = new ComposeFiles({ 'compose.yaml': withGbk(FIXED) });
+    await files.open();
+    await files.shows('compose.yaml:7 unreadable');
+  });
 
   it('applies no fix to text that has changed since it was previewed @long', async () => {
     const { files, document } = await openBroken();

@@ -96,6 +96,13 @@ export class ProjectFiles implements Machine, FileFacts {
     return this.#encodings.get(file)?.startsWith('utf16') ? 'utf16' : this.#troubles.get(file);
   };
 
+  readonly invalidUtf8At = (file: string): number | undefined => {
+    const content = this.read(file);
+    if (content === undefined || this.#encodings.get(file) !== 'latin1') return undefined;
+    const [valid = ''] = encode(content, 'latin1').toString('utf8').split('\uFFFD', 1);
+    return Buffer.byteLength(valid);
+  };
+
   /** Some content in the encoding of a file that has been read. */
   encode(file: string, content: string): Buffer {
     return encode(content, this.#encodings.get(file) ?? 'utf8');

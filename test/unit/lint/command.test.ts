@@ -83,6 +83,26 @@ describe('the exit code is 2', () => {
     expect(code).toBe(2);
   });
 
+  const IN_GBK = Buffer.from('# \xb4\xd3\xbf\xe2\n', 'latin1');
+
+  test.each([
+    ['compose.yaml', {}],
+    ['part.yaml', { 'compose.yaml': 'include: [part.yaml]\n' }],
+    [
+      'base.yaml',
+      { 'compose.yaml': 'services:\n  master:\n    extends: {file: base.yaml, service: master}\n' },
+    ],
+  ])('for %s with a comment in GBK, which Compose rejects', async (name, others) => {
+    const content = Buffer.concat([Buffer.from('# 主库\n'), IN_GBK, Buffer.from(WORKING)]);
+    const { code, stdout } = await new Folder({ ...others, [name]: content }).lint('compose.yaml');
+    expect(stdout).toContain(`${name}:2:3: error: ${name} is not saved as UTF-8, so Compose rejects it`);
+    expect(code).toBe(2);
+  });
+
+  test('but not for .env with a comment in GBK, which Compose accepts', async () => {
+    expect((await new Folder({ 'compose.yaml': WORKING, '.env': IN_GBK }).lint()).code).toBe(0);
+  });
+
   test('for one without Redis only if it was named', async () => {
     const folder = new Folder({
       'a/compose.yaml': INVALID.replaceAll('redis', 'web'),

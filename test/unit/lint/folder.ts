@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { PlainLint } from '../../../src/app/lint/plain-lint';
 import { type Result, runInProcess } from '../../engine/states/in-process';
-import { compose, type Files, server } from './project';
+import { compose, server } from './project';
 
 export const replicaOf = (address: string): string =>
   compose({ master: '', replica: server(`--replicaof ${address}`) });
@@ -19,7 +19,7 @@ export class Folder {
   readonly path = realpathSync(mkdtempSync(join(tmpdir(), 'lint-')));
 
   /** No Compose is installed, unless `bin/docker` is among the files. */
-  constructor(files: Files) {
+  constructor(files: Record<string, string | Buffer>) {
     onTestFinished(() => {
       vi.unstubAllEnvs();
       rmSync(this.path, { recursive: true, force: true });

@@ -19,6 +19,7 @@ import { byHand, type FileFacts, joinedByService, patchOf, shownSpan } from '../
 import { type Draft, Editor } from '../edit/apply-changes';
 import { maskedText, passwordMask } from '../passwords';
 import type { BeforeAndAfter } from '../read/compare-readings';
+import { UnreadableFile } from '../read/limits';
 import type { Machine, Project, ProjectLabels } from '../read/project';
 import type { LintRule } from '../rules';
 import { isServer, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
@@ -28,6 +29,24 @@ import type { LintFix, LintProblem, LintResult } from './lint-result';
 export interface LintSettings {
   readonly ignore: readonly LintRule[];
   readonly hostInterfaces: readonly HostInterface[];
+}
+
+/**
+ * Compose rejects a YAML file with one such byte, even in a comment. Only the linter refuses it: the servers of a running
+ * project can still be diagnosed with its files.
+ * @throws UnreadableFile
+ */
+function refuseOtherEncodings({ projects, machine }: Setup): void {
+  for (const file of projects.flatMap(({ composeFiles }) => composeFiles)) {
+    const start = machine.invalidUtf8At?.(file);
+    if (start === undefined) continue;
+    throw new UnreadableFile(
+      text('{0} is not saved as UTF-8, so Compose rejects it', file),
+      { file, start, end: start + 1 },
+      machine.read(file) ?? '',
+      'save it as UTF-8',
+    );
+  }
 }
 
 export class Linter {
@@ -49,6 +68,7 @@ export class Linter {
     this.#sources = { projects: [labels], containers: [], nodes: [], machine, resolved: [] };
     this.#live = { ...withoutServers(hostInterfaces), ignored: ignore };
     this.#original = { setup: readSetup(this.#sources), files: new Map() };
+    refuseOtherEncodings(this.#original.setup);
     this.#check = checkStart(this.#original.setup, this.#live);
     this.result = this.#resultOf(this.#check, this.#original.setup);
   }

@@ -24,6 +24,8 @@ export interface Machine {
   readonly read: (file: string) => string | undefined;
   /** What is special about a file that exists. One in UTF-16 can be read all the same. */
   readonly troubleWith?: (file: string) => 'tooLarge' | 'unreadable' | 'utf16' | undefined;
+  /** The offset of a file's first byte that is not UTF-8. Undefined if there is none, or if the file is in UTF-16. */
+  readonly invalidUtf8At?: (file: string) => number | undefined;
   /** Undefined if that cannot be told. Docker leaves an empty folder where a mount has named a file that was not there. */
   readonly kindOf?: (path: string) => PathKind | undefined;
   /** Whether the user of an image could write there. False if it does not exist, since Docker then creates it for root. */
@@ -50,6 +52,8 @@ export interface Project extends ProjectLabels {
   /** The profiles in `COMPOSE_PROFILES`, which `--profile` replaces. */
   readonly defaultProfiles: readonly string[];
   readonly networks: readonly Network[];
+  /** Its YAML files, with those that it includes or extends. */
+  readonly composeFiles: readonly string[];
   /** Its `.env` files, and those of its services. */
   readonly variableFiles: readonly string[];
   /** All that Compose opens to resolve it, if they exist. */

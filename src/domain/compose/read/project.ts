@@ -60,6 +60,7 @@ export function readProject(labels: ProjectLabels, machine: Machine): Project {
     profiles: [...profiles],
     defaultProfiles,
     networks: [...networkKeys].map((key) => networkOf(key, projectContext)),
+    composeFiles: [...loader.composeFiles],
     variableFiles: [...loader.variableFiles],
     inputFiles: [...new Set([...loader.composeFiles, ...loader.variableFiles, ...labelFiles])],
     variable,

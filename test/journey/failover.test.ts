@@ -8,7 +8,7 @@ import { openSentinels, rowOf, rowsOf, seeRow } from './tree';
 
 journey('kill the master and watch the sentinels promote a replica', 'failover', async (me) => {
   const { workbench, testbed, picture } = me;
-  const { name, nodes } = await testbed.make('sentinel', quickFailover(5000));
+  const { name, nodes } = await testbed.make('sentinel', quickFailover(10_000));
   await seeRow(workbench, name, /healthy, .*3 of 3 sentinels agree/);
   await openSentinels(workbench, name);
   const dashboard = await Dashboard.open(workbench, name);
@@ -16,10 +16,13 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   const [old, ...others] = nodes.filter((node) => node.intended !== 'sentinel');
   if (!old) throw new Error('no master');
 
-  await workbench.chooseFromMenu(rowOf(workbench, old.name), 'Kill Node');
-  await seeRow(workbench, old.name, 'stopped');
-  await dashboard.health('No master is responding').waitFor();
-  await seeRow(workbench, name, 'has errors, No master is responding');
+  // The outage ends by itself, and the engine may report the stopped container late, so all are awaited at once.
+  await Promise.all([
+    dashboard.health('No master is responding').waitFor(),
+    seeRow(workbench, name, 'has errors, No master is responding'),
+    seeRow(workbench, old.name, 'stopped'),
+    workbench.chooseFromMenu(rowOf(workbench, old.name), 'Kill Node'),
+  ]);
   await picture('1-killed');
   await dashboard.frame
     .getByText(

@@ -1,3 +1,4 @@
+// @module-tag release
 import { Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { journey } from './journey';

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { expect } from 'vitest';
 import { ComposeProject } from '../fixtures/compose-project';

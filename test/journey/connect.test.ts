@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag prefer-docker
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { observedRole } from '../../src/domain/topology';
 import { journey } from './journey';
@@ -89,7 +90,7 @@ journey(
     await learner.finish();
     expect(await testbed.run(learner.node(0), 'GET', 'course')).toBe('redis');
   },
-  { settings, tags: ['release'] },
+  { settings },
 );
 
 journey(
@@ -128,5 +129,5 @@ journey(
     await learner.dashboard.inSidePanel('End Exercise').click();
     await learner.part('h2').waitFor({ state: 'detached' });
   },
-  { settings, tags: ['release'] },
+  { settings },
 );

@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { CLUSTER_TUTORIAL } from '../lab/handout';
 import { journey } from './journey';

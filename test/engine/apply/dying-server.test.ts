@@ -58,7 +58,7 @@ async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promi
 
 testRows<[role: string, Shape, steps: RegExp, leastKills: number, Partial<Spec>]>([
   ['master', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }],
-  ['replica', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }],
+  forRelease(['replica', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }]),
   forRelease(['master', 'replication', EVERY_STEP, 7, { replicas: 1 }]),
   forRelease(['replica', 'replication', EVERY_STEP, 7, { replicas: 1 }]),
   forRelease(['master', 'cluster', EVERY_STEP, 7, { masters: 1, replicasPerMaster: 1 }]),

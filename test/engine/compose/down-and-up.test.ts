@@ -86,7 +86,9 @@ async function clusterOnVolumes(top: string): Promise<ComposeProject> {
   return project;
 }
 
-test('a cluster on volumes keeps its addresses, although another service starts first', async () => {
+test('a cluster on volumes keeps its addresses, although another service starts first', {
+  tags: ['release'],
+}, async () => {
   const project = await clusterOnVolumes(
     'networks: {default: {ipam: {config: [{subnet: 10.215.200.0/24}]}}}\n',
   );

@@ -51,7 +51,9 @@ test('only --write changes the files, and then the next start works', { tags: ['
   });
 });
 
-test('files that are not as they were are left alone, and the result says why', async () => {
+test('files that are not as they were are left alone, and the result says why', {
+  tags: ['release'],
+}, async () => {
   const project = await repaired();
   const path = join(project.root, 'compose.yaml');
   const refusal = async (content: string | undefined): Promise<string> => {

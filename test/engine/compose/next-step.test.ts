@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ComposeProject } from '../../fixtures/compose-project';
+import { forRelease, testRows } from '../../fixtures/variants';
 import { run } from '../../lab/run';
 
 const service = (name: string, ...lines: string[]): string =>
@@ -62,7 +63,9 @@ test('a plain up replaces a broken sentinel, and a master that saves nothing kee
   await project.says('master', 'DBSIZE', /^3/);
 });
 
-test('the command selects the project as it was started, and spares a service that the user has edited', async () => {
+test('the command selects the project as it was started, and spares a service that the user has edited', {
+  tags: ['release'],
+}, async () => {
   const files = (hz: number) =>
     yaml(
       service(
@@ -172,9 +175,12 @@ test.each([
   },
 );
 
-test.each([
+testRows<[maker: string, expected: unknown[]]>([
   ['this Compose', ['up -d --force-recreate']],
-  ['an older Compose', ['stop', expect.stringMatching(/^docker network rm /), 'up -d --force-recreate']],
+  forRelease([
+    'an older Compose',
+    ['stop', expect.stringMatching(/^docker network rm /), 'up -d --force-recreate'],
+  ]),
 ])(
   'a changed network of %s takes new containers, which keep their anonymous volumes and their names',
   async (maker, expected) => {

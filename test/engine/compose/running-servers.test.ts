@@ -6,7 +6,9 @@ import { ComposeProject } from '../../fixtures/compose-project';
 const nextStartOf = async (project: ComposeProject, service: string) =>
   JSON.parse((await project.lab('status', service, '--json')).stdout).nextStart;
 
-test('a choice is patched after our repair has changed it, and not after somebody else has', async () => {
+test('a choice is patched after our repair has changed it, and not after somebody else has', {
+  tags: ['release'],
+}, async () => {
   const compose = `services:
   master:
     image: redis:8.0

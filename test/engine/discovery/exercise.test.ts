@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

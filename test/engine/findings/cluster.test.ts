@@ -117,7 +117,9 @@ test('several importing nodes with keys, which redis-cli gives up on', { tags: [
   await wellAgain();
 });
 
-test('slots that nobody owns, with a key in one, and what full coverage makes of it', async () => {
+test('slots that nobody owns, with a key in one, and what full coverage makes of it', {
+  tags: ['release'],
+}, async () => {
   const key = await keyIn(SLOT, 0);
   await fixture.run(at(0), 'SET', key, 'v');
   for (let i = 0; i < 6; i++) await say(i, 'DELSLOTSRANGE', String(SLOT), String(SLOT + 4));

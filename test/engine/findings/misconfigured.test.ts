@@ -130,7 +130,7 @@ test('replicas that cannot start or synchronize, each for its own reason', {
   await expectCause('not-listening', 'waiting accepts no connections: Waiting for the vault');
 });
 
-test('sentinels that could not fail over', async () => {
+test('sentinels that could not fail over', { tags: ['release'] }, async () => {
   await service('master', SERVER);
   await sentinel('s1', 'resolve-hostnames yes', 'announce-hostnames yes', 'monitor main master 6379 1');
   await expectCause('no-replica', 'master has no replica');

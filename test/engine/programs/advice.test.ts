@@ -74,7 +74,7 @@ test('a frozen master of a cluster', { ...LONG, tags: ['release'] }, () =>
   ]),
 );
 
-test('a program that a broken connection ends', LONG, () =>
+test('a program that a broken connection ends', { ...LONG, tags: ['release'] }, () =>
   expectCured('replication', { replicas: 0, persistence: 'aof' }, 'kill', [
     { name: 'unhandled', library: 'node-redis', fixed: true, unhandled: true },
   ]),

@@ -21,7 +21,9 @@ test('up finishes a creation that was killed when it had only a network', { tags
   expect(await (await stage.find(spec)).withRole('master')).toHaveLength(1);
 });
 
-test('up finishes a creation that was killed between two containers, as it was asked for then', async () => {
+test('up finishes a creation that was killed between two containers, as it was asked for then', {
+  tags: ['release'],
+}, async () => {
   const spec = await stage.spec('replication', { replicas: 3, maxmemoryMb: 32 });
   const subject = await killedAt(stage, spec, '(4 of');
   // Until the lease of the killed process has lapsed, it may still be at work.

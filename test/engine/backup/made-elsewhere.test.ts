@@ -14,7 +14,7 @@ afterAll(() => hand.dispose(), 60_000);
 
 test(
   'a cluster of docker run: its clients are sent to this machine and back, its data saved and restored',
-  { tags: ['release'] },
+  { tags: ['release'], timeout: 120_000 },
   async () => {
     const network = await hand.network('net');
     const numbers = ports(3);
@@ -63,7 +63,6 @@ test(
     expect(await cli('-c', 'GET', 'key:7')).toBe('7');
     await deleteBackup(await monitor.connect(), backup.id);
   },
-  120_000,
 );
 
 test('a backup does not delete the snapshot that the user has taken of a server without save points', async () => {

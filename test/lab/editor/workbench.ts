@@ -94,13 +94,15 @@ export class Workbench {
       await this.page.waitForTimeout(400);
       if (!(await toast.isVisible())) return false;
     }
-    await this.runCommand('Notifications: Clear All Notifications');
-    await this.quickInput.closed();
-    // VS Code returns the focus to a webview 50 ms later, by a message (webviewElement.ts, _doFocus). That would close
-    // a palette that was opened in the meantime.
-    await this.page.waitForTimeout(300);
-    await toast.waitFor({ state: 'hidden' });
+    // Not by the palette, which closes if the editor moves the focus after the menu has gone.
+    await this.dismiss(toast);
     return true;
+  }
+
+  private async dismiss(toast: Locator): Promise<void> {
+    await toast.hover();
+    await toast.locator('.codicon-notifications-clear').click();
+    await toast.waitFor({ state: 'hidden' });
   }
 
   private async clickInMenu(row: Locator, [first, ...rest]: readonly [string, ...string[]]): Promise<void> {

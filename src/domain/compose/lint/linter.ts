@@ -32,8 +32,8 @@ export interface LintSettings {
 }
 
 /**
- * Compose rejects a YAML file with one such byte, even in a comment. Only the linter refuses it: the servers of a running
- * project can still be diagnosed with its files.
+ * Compose rejects a YAML file that is not valid UTF-8 or UTF-16, even if only a comment is affected. Only the linter
+ * refuses such a file, because the servers of a running project can still be diagnosed with it.
  * @throws UnreadableFile
  */
 function refuseOtherEncodings({ projects, machine }: Setup): void {

@@ -61,8 +61,10 @@ export function pingEngine(
  * @param url of an engine reached over TCP, for the Host header
  */
 function makeDocker(socketPath: string, agent: Connections, url?: URL): Dockerode {
-  const options: ModemOptions = { socketPath, protocol: 'http', agent };
-  if (url) Object.assign(options, { headers: { Host: url.host } });
+  // We close the connection, not the engine. Node ends a large upload with an empty write, which fails with EPIPE if
+  // the engine has already stored the files and hung up.
+  const headers = { Connection: 'keep-alive', ...(url && { Host: url.host }) };
+  const options: ModemOptions = { socketPath, protocol: 'http', agent, headers };
   // The constructor of docker-modem reads DOCKER_HOST and related variables, and throws for some values.
   const saved = process.env.DOCKER_HOST;
   delete process.env.DOCKER_HOST;

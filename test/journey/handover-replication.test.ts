@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag prefer-docker
 import { Dashboard } from './dashboard';
 import { firstShard, Handover } from './handover';

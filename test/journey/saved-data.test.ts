@@ -1,3 +1,4 @@
+// @module-tag release
 import { expect } from 'vitest';
 import { eventually } from './eventually';
 import { journey } from './journey';

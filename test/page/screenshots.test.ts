@@ -167,7 +167,7 @@ async function take(name: string, ending: string, options: Options = {}, transla
 
 for (const theme of THEMES) {
   test(`each state is drawn in ${theme}`, {
-    tags: theme === 'dark' ? ['long'] : ['release'],
+    tags: ['release'],
     timeout: 300_000,
   }, async () => {
     for (const name of Object.keys(STATES)) await take(name, theme, { theme });

@@ -9,7 +9,7 @@ import { whileWriting } from '../scaling/cluster-writer';
 
 const fixture = new ApplyFixture();
 
-testRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
+testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])])(
   'a cluster grows and shrinks without losing a write, on %s',
   async (image) => {
     await fixture.begin('cluster', image, { masters: 1, replicasPerMaster: 0 });

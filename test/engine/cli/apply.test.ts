@@ -62,7 +62,9 @@ test('“up” and a dry run only report an edit; “apply” makes it, once', a
   expect(await limits()).toEqual([0, 0]);
 });
 
-test('a file is not applied to a missing topology, nor to that of another file unless it is named', async () => {
+test('a file is not applied to a missing topology, nor to that of another file unless it is named', {
+  tags: ['release'],
+}, async () => {
   const other = await project.file('replication', { replicas: 5 });
   expect(await refusal(other.path)).toContain('To create it: redis-topology-lab up');
   other.edit({ name: file.name });

@@ -43,7 +43,7 @@ test.each([
   expect(await cli(...example.split(' '), '--dry-run')).toMatchObject({ code: 0, stderr: '' });
 });
 
-test('the name of a node is enough, except for removing its topology', async () => {
+test('the name of a node is enough, except for removing its topology', { tags: ['release'] }, async () => {
   const replica = shop.nodes.find((one) => observedRole(one) === 'replica')?.name ?? '';
   const stopping = JSON.parse((await cli('stop', replica, '--dry-run', '--json')).stdout);
   expect(stopping).toEqual(await json('stop', replica, '--dry-run'));

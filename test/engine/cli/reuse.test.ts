@@ -148,7 +148,9 @@ test.for(LASTING)('after %s, the topology is replaced', { tags: ['release'] }, a
   expect(await stateOf(await run())).toEqual(fresh);
 });
 
-test('one that was changed while unused, or that a program is still connected to, is replaced', async () => {
+test('one that was changed while unused, or that a program is still connected to, is replaced', {
+  tags: ['release'],
+}, async () => {
   const run = runsOf();
   const first = await run();
   await first.remove();

@@ -100,7 +100,9 @@ test('a recording that is empty or broke off has no verdict', async () => {
   }
 });
 
-test('a node that starts during the recording keeps it from passing; one that stays stopped does not', async () => {
+test('a node that starts during the recording keeps it from passing; one that stays stopped does not', {
+  tags: ['release'],
+}, async () => {
   const { redis, client } = await setUp({ replicas: 1 });
   const replica = (await redis.status()).find(({ role }) => role === 'replica')?.name ?? '';
   await redis.stop(replica);
@@ -116,7 +118,9 @@ test('a node that starts during the recording keeps it from passing; one that st
   });
 });
 
-test('a database that is selected but never used, and a script that forbids clusters, are refused', async () => {
+test('a database that is selected but never used, and a script that forbids clusters, are refused', {
+  tags: ['release'],
+}, async () => {
   const { redis, client, connect } = await setUp();
   const recording = await redis.checkCluster();
   await client.eval('#!lua flags=no-cluster\nreturn 1', 1, 'a');

@@ -74,7 +74,9 @@ test('a program that only connects fails the run, and replaces an earlier report
 
 const PIPELINE = "redis.ping().then(() => redis.pipeline().get('item:1').get('item:2').exec())";
 
-test('a pipeline across nodes and refused commands are seen, and fail the run only with --strict', async () => {
+test('a pipeline across nodes and refused commands are seen, and fail the run only with --strict', {
+  tags: ['release'],
+}, async () => {
   const commands = `${PIPELINE}.then(() => redis.call('NO.SUCH', 'private').catch(() => {}))`;
   const lenient = await check(commands, ['--json']);
   expect(lenient.code, lenient.stderr).toBe(0);
@@ -98,7 +100,9 @@ const fromNetwork = (command: string): string =>
   `(({ REDIS_TOPOLOGY: name, REDIS_PORT: port }) => child_process.execSync(
     \`docker run --rm --network \${name} redis:8.0 redis-cli -e -h \${name}-\${port} -p \${port} ${command}\`))(process.env)`;
 
-test('a port that is built in leads through the forwarder, and in its network to the server', async () => {
+test('a port that is built in leads through the forwarder, and in its network to the server', {
+  tags: ['release'],
+}, async () => {
   const port = await freePort();
   const builtIn = `new (require('ioredis'))(${port}, '127.0.0.1')`;
   const { stdout, stderr } = await check(

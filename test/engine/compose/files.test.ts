@@ -135,7 +135,9 @@ test('a file that is saved while Compose reads it is read again', {
   expect(stdout).toMatch(/in compose\.yaml:\d+, change “--replicaof 127\.0\.0\.1 6379”/);
 });
 
-test('the port of a server that a stranger has demoted can be closed after its repair', async () => {
+test('the port of a server that a stranger has demoted can be closed after its repair', {
+  tags: ['release'],
+}, async () => {
   const project = await ComposeProject.start({
     'compose.yaml': 'services:\n  cache:\n    image: redis:8.0\n    ports: ["6379"]\n',
   });
@@ -186,7 +188,7 @@ test('a mounted file keeps its encoding and its line ends', { tags: ['release'] 
   expect(await readFile(join(project.root, 'r.conf'))).toEqual(gbk('master'));
 });
 
-test('the files are patched although the repair of a server fails', async () => {
+test('the files are patched although the repair of a server fails', { tags: ['release'] }, async () => {
   const project = await ComposeProject.start({
     'compose.yaml': COMPOSE.replace(
       'localhost 6379',

@@ -59,7 +59,9 @@ test('a server whose program adds arguments of its own is not patched', async ()
   });
 });
 
-test('a shell under an init process is seen to keep the server from saving', async () => {
+test('a shell under an init process is seen to keep the server from saving', {
+  tags: ['release'],
+}, async () => {
   const project = await ComposeProject.start({
     'compose.yaml': `services:
   cache:

@@ -111,7 +111,9 @@ test('the handout builds the cluster in one paste, without a pause for gossip', 
     );
 });
 
-test('redis-cli --cluster builds the cluster, and has the guards of typed commands', async () => {
+test('redis-cli --cluster builds the cluster, and has the guards of typed commands', {
+  tags: ['release'],
+}, async () => {
   await begin('cluster');
   const [create] = await me.paste(CLUSTER_TUTORIAL);
   expect(create?.reply.join()).toContain('All 16384 slots covered');

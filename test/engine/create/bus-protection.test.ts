@@ -93,7 +93,7 @@ describe('a cluster without TLS', () => {
     await expectData();
   });
 
-  test('keeps the protection with TLS', async () => {
+  test('keeps the protection with TLS', { tags: ['release'] }, async () => {
     await fixture.begin('cluster', NEW, { ...SMALL, tls: true });
     expect(await fixture.setting(SETTING)).toEqual(['yes', 'yes']);
   });

@@ -43,6 +43,7 @@ test('an official image comes from the mirror, and nothing keeps the mirror’s 
 
 test.each(['redis', 'valkey/valkey'])(
   'the variable leads to a copy of %s without library/',
+  { tags: ['release'] },
   async (repository) => {
     const image = `${repository}:${uniqueName('tag')}`;
     await registry.push('redis:8.0', image);

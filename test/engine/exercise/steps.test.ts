@@ -155,7 +155,7 @@ test('an exercise can be finished after a restart has undone its first steps', {
   expect(await type(2, 'GET greeting')).toBe('hello');
 });
 
-test('a loopback address is explained, and its repair ticks the step', async () => {
+test('a loopback address is explained, and its repair ticks the step', { tags: ['release'] }, async () => {
   await begin('replication');
   await type(1, `REPLICAOF 127.0.0.1 ${at(0).port}`);
   expect(await verdict()).toEqual(['error', expect.stringContaining('replicates from the loopback address')]);

@@ -120,7 +120,7 @@ test.each([
   },
 );
 
-test('stopping all nodes does not remark that no failover follows', async () => {
+test('stopping all nodes does not remark that no failover follows', { tags: ['release'] }, async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1 });
   await put(headOf(t), 100);
   await stopNodes(
@@ -132,7 +132,7 @@ test('stopping all nodes does not remark that no failover follows', async () => 
   expect((await stopNodes(monitor, rest, work())).map(({ what }) => render(what))).toEqual([]);
 });
 
-test('a node that was stopped by its role is started by that role', async () => {
+test('a node that was stopped by its role is started by that role', { tags: ['release'] }, async () => {
   const t = await create('replication', IMAGE, { replicas: 1 });
   for (const role of ['replica', 'master']) await succeed('stop', t.name, role);
   expect(await succeed('start', t.name, 'replica')).toBe(`Started ${replicasOf(t)[0]?.name}\n`);

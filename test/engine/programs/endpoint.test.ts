@@ -138,7 +138,9 @@ test.each([
   },
 );
 
-test('an endpoint with TLS and a password follows a failover, and closes with its topology', async () => {
+test('an endpoint with TLS and a password follows a failover, and closes with its topology', {
+  tags: ['release'],
+}, async () => {
   const port = await freePort();
   await using redis = await startTopology({
     ...SMALL,
@@ -156,7 +158,9 @@ test('an endpoint with TLS and a password follows a failover, and closes with it
   await once(createServer().listen(port, '127.0.0.1').unref(), 'listening');
 });
 
-test('after a plain FAILOVER, a kept connection gets READONLY, unless it follows the advice', async () => {
+test('after a plain FAILOVER, a kept connection gets READONLY, unless it follows the advice', {
+  tags: ['release'],
+}, async () => {
   await using redis = await startTopology({ ...SMALL, shape: 'replication', endpoint: true });
   const [plain, cured] = [connect(redis.url), connect(redis.url, optionsOf(readOnly))];
   await Promise.all([plain.incr('visits'), cured.incr('visits')]);

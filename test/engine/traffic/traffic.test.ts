@@ -276,7 +276,9 @@ describe('cluster', () => {
     expect(await keys()).toEqual([]);
   });
 
-  test('traffic goes on while a master is dead, and finds the replica that takes over', async () => {
+  test('traffic goes on while a master is dead, and finds the replica that takes over', {
+    tags: ['release'],
+  }, async () => {
     const running = await begin({ rate: 400, hotKey: true });
     const dead = hotMaster();
     const replica = node(topology(), (one) => masterOf(one, topology()) === dead);

@@ -1,3 +1,4 @@
+// @module-tag release
 // @module-tag docker
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

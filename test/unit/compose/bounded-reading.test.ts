@@ -153,7 +153,7 @@ test.each(RANDOM_FILES)('random %s: read, or refused with a Failure', (_, files)
 
 test.each(RANDOM_FILES)(
   'random %s, 10,000 times: read, or refused with a Failure',
-  { tags: ['long'], timeout: 600_000 },
+  { tags: ['release'], timeout: 600_000 },
   (_, files) => expectNoCrash(files, 10_000),
 );
 

@@ -24,6 +24,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['export', 'export/'],
   ['failover', 'failover/ data-safety/ no-harm/everyone', 'failover handover-'],
   ['findings?|diagnosis|diagnostics|evidence|links|logs', 'findings/ exercise/write-up', 'exercise'],
+  ['operations/keys', 'backup/ newest-copy/ restart/ repair/'],
   ['lease|locks|run-operation', 'lock/ cli/locked cli/interrupted states/'],
   ['lifecycle|persistence', 'data-safety/ verify/ states/', 'node-states whole-topology'],
   ['mask|secrets|credentials|password|access', 'secrets/ users/ create/own-password'],
@@ -42,7 +43,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['temporary|run-guard|library', 'cli/run cli/reuse cli/library'],
   ['scaling', 'scaling/ data-safety/standing-still', 'size'],
   [
-    'take-down|newest-copy',
+    'take-down|newest-copy|holds',
     'newest-copy/ data-safety/ repair/recreate repair/set-aside restart/ update/stored',
     'node-states whole-topology',
   ],

@@ -5,7 +5,7 @@ import { LockLost, NEVER, type OperationContext } from '../../domain/operation-c
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { infoOf } from '../backup/keyspace';
+import { infoOf } from '../keys/keyspace';
 import type { NodeHandle } from '../node-handle';
 import { readMemory } from '../read-memory';
 import { NotYet, settleAll, waitUntil } from '../wait';

@@ -1,6 +1,6 @@
+import { listOf, runIn } from '../keys/keyspace';
 import { compareValues } from './compare-keys';
 import { digestOf, digestsMatch } from './data-digest';
-import { listOf, runIn } from './keyspace';
 import type { Reloaded } from './reload';
 import type { StagedShard } from './stage-snapshots';
 

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { ServerError } from '../../redis/reply';
-import { settleAll } from '../wait';
-import type { KeyBatch } from './key-batch';
+import type { KeyBatch } from '../keys/key-batch';
 import {
   infoOf,
   keyCounts,
@@ -12,7 +11,8 @@ import {
   type Server,
   sum,
   tryIn,
-} from './keyspace';
+} from '../keys/keyspace';
+import { settleAll } from '../wait';
 import type { LoadedServer } from './loaded-server';
 import type { RestoreTarget } from './restore-target';
 import { COMPARE_COPY, FIND_MISMATCHES, READ_FINGERPRINTS, SHORT_STRING } from './scripts';

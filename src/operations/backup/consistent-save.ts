@@ -8,9 +8,9 @@ import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-import { pauseWrites, type WritePause } from '../failover/pause-writes';
+import { keyCounts, sum } from '../keys/keyspace';
+import { pauseWrites, type WritePause } from '../pause-writes';
 import { NotYet, waitUntil } from '../wait';
-import { keyCounts, sum } from './keyspace';
 
 /** A master that saves a snapshot. */
 export interface SavingMaster {

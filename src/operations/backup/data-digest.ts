@@ -1,7 +1,7 @@
 /** Compares all keys of two servers of the same version by sums that each of them computes. */
 
 import { throwIfCancelled } from '../../domain/failure';
-import { infoOf, keyCounts, listOf, runIn, type Server } from './keyspace';
+import { infoOf, keyCounts, listOf, runIn, type Server } from '../keys/keyspace';
 
 /** Sums over names, values and expiry times, by `DATABASE SECOND`: when those keys expire, or 0 if not soon. */
 export type DataDigest = ReadonlyMap<string, number>;

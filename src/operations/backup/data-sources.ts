@@ -6,9 +6,9 @@ import { errorMessage, Failure } from '../../domain/failure';
 import { configWords } from '../../domain/quoting';
 import { type Text, text } from '../../domain/text';
 import { directivesIn } from '../../monitor/discovery/configuration';
+import { sum } from '../keys/keyspace';
 import { type DataFile, inspectFile, readText } from './data-file';
 import { hasNoKeys } from './empty-data';
-import { sum } from './keyspace';
 
 /** The data of one server. */
 export interface DataSource {

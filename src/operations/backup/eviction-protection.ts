@@ -8,7 +8,7 @@ import { parseInfo } from '../../domain/parse/info';
 import { type Text, text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { type BytesReply, ServerError } from '../../redis/reply';
-import { BULK_MS, type Command, listOf } from './keyspace';
+import { BULK_MS, type Command, listOf } from '../keys/keyspace';
 
 /** Sends commands to the database and the slots in question. @returns the replies; of the target's, only errors count */
 export type Send = (commands: readonly Command[]) => Promise<(BytesReply | ServerError)[]>;

@@ -10,7 +10,7 @@ import { text } from '../../domain/text';
 import { ownSlots } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import { askStrandedKeys } from '../../redis/query-stranded-keys';
-import { infoOf, keyCounts, scanKeys } from './keyspace';
+import { infoOf, keyCounts, scanKeys } from '../keys/keyspace';
 import type { LoadedServer } from './loaded-server';
 import { type Overlap, removeShared } from './overlap';
 

@@ -20,12 +20,12 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
+import { sum } from '../keys/keyspace';
 import { withVolume } from './backup-volume';
 import { discardBackup } from './create-backup';
 import { chunksOf, measure } from './data-file';
 import { dataMasters, imageOf } from './data-masters';
 import { type DataSource, type FoundData, namesOf } from './data-sources';
-import { sum } from './keyspace';
 import { progressCounter } from './progress';
 import { checkRestore, type Restored, restoreBackup } from './restore-backup';
 

@@ -4,11 +4,11 @@ import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
+import { infoOf, type Server, settingOf } from '../keys/keyspace';
 import { ownConnection } from '../node-handle';
 import { LOADED_MS } from '../temporary-server';
 import { rest, settleAll } from '../wait';
 import { isSaving, tidy } from './consistent-save';
-import { infoOf, type Server, settingOf } from './keyspace';
 import {
   hasFailedRewrite,
   historyOf,

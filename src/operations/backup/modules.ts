@@ -1,4 +1,4 @@
-import { fieldOf, listOf, type Server, tryIn } from './keyspace';
+import { fieldOf, listOf, type Server, tryIn } from '../keys/keyspace';
 
 export interface Module {
   readonly name: string;

@@ -2,8 +2,8 @@ import { formatCount } from '../../domain/format';
 import { memoryOf } from '../../domain/memory-limits';
 import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { type Text, text } from '../../domain/text';
+import { infoOf, keyCounts, runIn, scanKeys, sum } from '../keys/keyspace';
 import { compareValues } from './compare-keys';
-import { infoOf, keyCounts, runIn, scanKeys, sum } from './keyspace';
 import type { LoadedServer } from './loaded-server';
 
 /** Two files that have the same keys, and so are not shards of one cluster. */

@@ -5,8 +5,8 @@ import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
+import type { Server } from '../keys/keyspace';
 import { LOADED_MS } from '../temporary-server';
-import type { Server } from './keyspace';
 import { withLoaded } from './loaded-server';
 import { loadedModules } from './modules';
 

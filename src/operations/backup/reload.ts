@@ -7,10 +7,10 @@ import { text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
+import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../keys/keyspace';
 import { LOADED_MS } from '../temporary-server';
 import { NotYet, waitUntil } from '../wait';
 import { idle, isSaving } from './consistent-save';
-import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from './keyspace';
 import type { Master } from './restore-target';
 
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */

@@ -5,12 +5,12 @@ import { evictedBetween, evictionReport, fullReport, type Memory } from '../../d
 import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
+import { infoOf, keyCounts, listOf, runIn, sum } from '../keys/keyspace';
 import { memoryAfterEviction, readMemory } from '../read-memory';
 import { settleAll } from '../wait';
 import { type Checked, compareDigests, isWhole } from './check-snapshot';
 import { compareKeys, type Differences } from './compare-keys';
 import { dataMasters } from './data-masters';
-import { infoOf, keyCounts, listOf, runIn, sum } from './keyspace';
 import { type LoadedShard, loadSnapshot } from './load-snapshot';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './plan-restore';

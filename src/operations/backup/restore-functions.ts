@@ -1,21 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Failure } from '../../domain/failure';
 import { type Text, text } from '../../domain/text';
-import { fieldOf, listOf, runIfKnown, runIn, type Server } from './keyspace';
-
-/** The code of function libraries by name, both with one character for each byte. */
-export type Libraries = ReadonlyMap<string, string>;
-
-/** Servers before 7.0 have none. */
-export async function librariesOf(server: Server): Promise<Libraries> {
-  const libraries = listOf(await runIfKnown(server, ['FUNCTION', 'LIST', 'WITHCODE']));
-  return new Map(
-    libraries.map((library) => {
-      const code = fieldOf(library, 'library_code');
-      return [String(fieldOf(library, 'library_name')), Buffer.isBuffer(code) ? code.toString('latin1') : ''];
-    }),
-  );
-}
+import { type Libraries, librariesOf } from '../keys/functions';
+import { runIfKnown, runIn, type Server } from '../keys/keyspace';
 
 /** The libraries of all shards together, since any key may end up on any master. */
 export async function planFunctions(

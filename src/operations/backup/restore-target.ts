@@ -5,9 +5,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { RESTORE_CLIENT } from '../../domain/traffic/sample-traffic';
 import type { ServerAccess } from '../../monitor/roles';
+import type { Server } from '../keys/keyspace';
 import { ownConnection } from '../node-handle';
 import type { DataMasters } from './data-masters';
-import type { Server } from './keyspace';
 
 export interface Master extends Server {
   readonly node: NodeSnapshot;

@@ -1,5 +1,7 @@
 /** Lua scripts that read and compare keys where they are, so that a check sends little through this process. */
-import { RECORD } from './key-batch';
+
+import { RECORD } from '../keys/key-batch';
+import { LAST_ARRAY_INDEX } from '../keys/keyspace';
 
 /**
  * `expiry` gives a key's time of expiry in ms since 1970, or 0. Servers before 7.0 only report the time that is left,
@@ -68,9 +70,6 @@ while at <= #all do
   at = after
 end
 return found`;
-
-/** The highest index that an array can have (Redis 8.8). */
-export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
 
 /**
  * Compares a key with another server's copy, element by element: equal values can have different DUMPs, because hash

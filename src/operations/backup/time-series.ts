@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatCount } from '../../domain/format';
 import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import { type Text, text } from '../../domain/text';
-import { fieldOf, listOf, runIn, type Server, scanKeys } from './keyspace';
+import { fieldOf, listOf, runIn, type Server, scanKeys } from '../keys/keyspace';
 import type { Module } from './modules';
 import type { RestoreTarget } from './restore-target';
 

@@ -5,8 +5,8 @@ import type { Log } from '../../domain/log';
 import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
 import type { FailoverNode } from '../node-handle';
+import { pauseWrites, type WritePause } from '../pause-writes';
 import { rest } from '../wait';
-import { pauseWrites, type WritePause } from './pause-writes';
 
 type Replica = Pick<FailoverNode, 'name' | 'connection'>;
 

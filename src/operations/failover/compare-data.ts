@@ -2,9 +2,9 @@ import { errorMessage, Failure } from '../../domain/failure';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
-import { runIn, type Server, scanKeys, tryIn } from '../backup/keyspace';
+import { coversValue, digestsOf } from '../keys/key-digests';
+import { runIn, type Server, scanKeys, tryIn } from '../keys/keyspace';
 import { ownConnection } from '../node-handle';
-import { coversValue, digestsOf } from '../restart/key-digests';
 
 /** How many keys of a node another one lacks or has with another value, or why that is unknown. */
 export type Comparison = { readonly ownKeys: number } | { readonly unknown: string };

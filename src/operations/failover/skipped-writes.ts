@@ -2,8 +2,8 @@ import type { Participant } from '../../domain/failover/readiness';
 import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
+import { compareReplica } from '../keys/compare-replica';
 import type { FailoverNode } from '../node-handle';
-import { compareReplica } from '../restart/compare-replica';
 
 /**
  * The loss if a replica takes over that has rejected commands of its master, as one of another version does. A full

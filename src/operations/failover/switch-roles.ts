@@ -18,9 +18,9 @@ import { render, type Text, text } from '../../domain/text';
 import { NoRoute } from '../../redis/dial';
 import { NoReply, ServerError } from '../../redis/reply';
 import { type FailoverNode, roleOf } from '../node-handle';
+import type { WritePause } from '../pause-writes';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced } from './catch-up';
-import type { WritePause } from './pause-writes';
 import type { SaveRoles } from './save-roles';
 
 /**

@@ -13,12 +13,12 @@ import { isUp, keysOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { runFailover } from '../failover/run-failover';
+import { recordConsent } from '../holds/consent';
+import { holdReplica, NOTICED_MS } from '../holds/holds';
 import type { Remark } from '../remark';
-import { holdReplica, NOTICED_MS } from '../take-down/holds';
-import { withNeighbors } from '../take-down/stop-container';
 import { rest, settleAll } from '../wait';
-import { type ShardNodes, shardsOf } from './find-shards';
-import { backUpDoubtful, recordConsent } from './safeguards';
+import { type ShardNodes, shardsOf, withNeighbors } from './find-shards';
+import { backUpDoubtful } from './safeguards';
 import { ShardReader } from './shard-reader';
 
 /** How long a replica that has just started may take to copy the data, in ms. */

@@ -5,7 +5,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/s
 import { namedBySentinels } from '../../domain/take-down/succession';
 import { containerOf, isUp, masterOf, nodeAt, sentinelsMaster, serversBeside } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
-import type { NodeControl } from '../../monitor/roles';
+import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { settleAll } from '../wait';
 
 /** The data nodes of a shard that have containers. */
@@ -17,6 +17,14 @@ export interface ShardNodes {
 
 const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended, container }) => intended !== 'sentinel' && container);
+
+/** Ids of all servers in the containers of these nodes. */
+export function withNeighbors({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
+  const containers = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
+  return store.topologies.flatMap((topology) =>
+    topology.nodes.flatMap(({ id, container }) => (container && containers.has(container.id) ? [id] : [])),
+  );
+}
 
 /** The shards of some nodes, according to the servers that respond. */
 export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {

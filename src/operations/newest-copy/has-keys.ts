@@ -1,7 +1,7 @@
 /** Compares the keys of two servers. It uses no script, because EVAL waits while a master's writes are paused. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type Command, fieldOf, listOf, runIn, type Server, scanKeys } from '../backup/keyspace';
+import { type Command, fieldOf, listOf, runIn, type Server, scanKeys } from '../keys/keyspace';
 
 /** Limits how many values are in memory together. */
 const AT_ONCE = 100;

@@ -11,8 +11,8 @@ import type { TakeDownRecord } from '../../domain/take-down/records';
 import { containerOf, isUp, masterOf, nodeAt, serversBeside } from '../../domain/topology';
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
+import type { Info } from '../node-state';
 import { hasSyncSnapshot, LOG_LINES } from '../sync-snapshot';
-import type { Info } from '../take-down/node-state';
 import { type DataFiles, findDataFiles } from './data-files';
 
 export interface Examined {

@@ -1,12 +1,9 @@
 /** The steps of a plan that come before any node stops or starts. */
 
-import { inspectContainer } from '../../docker/containers/containers';
-import { writeTakeDownRecord } from '../../docker/records/take-down-records';
 import { Failure } from '../../domain/failure';
 import { LossRefused } from '../../domain/loss';
 import { type Step, stepsOf } from '../../domain/newest-copy/decision';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { containerOf, isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
@@ -51,20 +48,4 @@ export async function backUpDoubtful(
     }
   }
   return remarks;
-}
-
-/** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
-export async function recordConsent(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-): Promise<void> {
-  const engine = await monitor.connect();
-  const { State } = await inspectContainer(engine, containerOf(node).id);
-  await writeTakeDownRecord(engine, topology, {
-    kind: 'consent',
-    topology: topology.id,
-    node: node.id,
-    startedAt: State.StartedAt,
-  });
 }

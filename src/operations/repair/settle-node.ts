@@ -12,10 +12,10 @@ import { type Text, text } from '../../domain/text';
 import { containerOf, findNodeByName } from '../../domain/topology';
 import type { Provisioner } from '../../monitor/roles';
 import { startNodes } from '../lifecycle';
+import { readInfo } from '../node-state';
 import type { Remark } from '../remark';
 import { putBack } from '../restart/put-back';
 import { waitUntilLoaded } from '../restart/wait-until-loaded';
-import { readInfo } from '../take-down/node-state';
 import { takeDown } from '../take-down/take-down';
 import { NotYet, waitUntil } from '../wait';
 

@@ -8,7 +8,7 @@ import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { idle, type SavingMaster } from '../backup/consistent-save';
-import { infoOf } from '../backup/keyspace';
+import { infoOf } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../wait';
 import { reportedValues } from './node-config';
 

@@ -4,7 +4,7 @@ import { MAX_LOG_LINES, parseLog } from '../../domain/logs/parse-log';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
-import { infoOf } from '../backup/keyspace';
+import { infoOf } from '../keys/keyspace';
 
 /** A replica does not have what its master has, so it must not take over. */
 export class ReplicaDiffers extends Failure {}

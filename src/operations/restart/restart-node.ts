@@ -15,11 +15,11 @@ import { containerOf, masterOf } from '../../domain/topology';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
 import { serverStartOf } from '../create/inspect-image';
+import { failsOverByItself, holdReplica } from '../holds/holds';
 import { roleOf } from '../node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
 import { imageIdOf, runningImage } from '../running-image';
 import { DataNotLoaded } from '../take-down/confirm-data';
-import { failsOverByItself, holdReplica } from '../take-down/holds';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from './data-files';
 import {
   changedConfig,

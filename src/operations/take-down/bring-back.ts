@@ -10,14 +10,15 @@ import { text } from '../../domain/text';
 import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { isLoading, ServerError } from '../../redis/reply';
+import { recordConsent } from '../holds/consent';
+import { holdAtStart, holdReplica, postponeFailover } from '../holds/holds';
+import { awaitReconnection, releaseHolds } from '../holds/release-holds';
 import { planSafeStarts, type ShardPlan, type StartOptions } from '../newest-copy/plan-starts';
-import { backUpDoubtful, recordConsent } from '../newest-copy/safeguards';
+import { backUpDoubtful } from '../newest-copy/safeguards';
 import { explained, isServerTrouble } from '../node-handle';
 import type { Remark } from '../remark';
 import { rest, settleAll } from '../wait';
-import { holdAtStart, holdReplica, postponeFailover } from './holds';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
-import { awaitReconnection, releaseHolds } from './release-holds';
 import { type AfterStart, afterFailover, follow, handBack, takeOver } from './roles-at-start';
 
 /** How long a server may take to respond after its start, and a master to be accepted again by the others. In ms. */

@@ -8,9 +8,9 @@ import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../node-handle';
+import { type Info, readInfo } from '../node-state';
 import { LOADED_MS } from '../temporary-server';
 import { NotYet, waitUntil } from '../wait';
-import { type Info, readInfo } from './node-state';
 
 /** A master just before it stopped. */
 export interface LastState {

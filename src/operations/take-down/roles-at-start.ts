@@ -24,9 +24,9 @@ import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { runFailover } from '../failover/run-failover';
 import { StepLog } from '../failover/switch-roles';
 import { isServerTrouble } from '../node-handle';
+import { readInfo } from '../node-state';
 import { readSettings } from '../server-settings';
 import { NotYet, waitUntil } from '../wait';
-import { readInfo } from './node-state';
 
 /** What to send to a node as soon as it has loaded its data. */
 export type AfterStart = readonly [nodeId: string, act: () => Promise<unknown>];

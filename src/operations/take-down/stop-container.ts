@@ -6,7 +6,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { userAction } from '../../domain/user-actions';
 import { readStartup } from '../../monitor/discovery/startup';
-import type { NodeControl, TopologyReader } from '../../monitor/roles';
+import type { NodeControl } from '../../monitor/roles';
 import { roleOf } from '../node-handle';
 import type { Remark } from '../remark';
 import type { Server } from './assert-stoppable';
@@ -22,14 +22,6 @@ async function serversWith(monitor: NodeControl, containerId: string): Promise<S
     found.push(...topology.nodes.filter(isIn).map((node) => ({ node, topology })));
   }
   return found;
-}
-
-/** Ids of all servers in the containers of these nodes. */
-export function withNeighbors({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
-  const containers = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
-  return store.topologies.flatMap((topology) =>
-    topology.nodes.flatMap(({ id, container }) => (container && containers.has(container.id) ? [id] : [])),
-  );
 }
 
 /**

@@ -4,6 +4,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
+import { releaseAfterFailure, releaseHolds } from '../holds/release-holds';
 import { explained, isServerTrouble } from '../node-handle';
 import type { Remark } from '../remark';
 import { settleAll } from '../wait';
@@ -12,7 +13,6 @@ import { confirmData } from './confirm-data';
 import { MasterGuard } from './master-guard';
 import type { Policy } from './policy';
 import { QuietServer } from './quiet-server';
-import { releaseAfterFailure, releaseHolds } from './release-holds';
 
 /** What the caller does to the container. */
 interface Steps {

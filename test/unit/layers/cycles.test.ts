@@ -2,20 +2,18 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 
-const ROOT = 'src/domain';
-
-/** A folder of the domain, or a loose file in it. */
+/** A folder of a layer, or a loose file in it. */
 const partOf = (path: string) => path.split('/')[0]?.replace(/\.ts$/, '') ?? '';
 
 /** For each part, the other parts that it imports, with one such import as an example. Types count too. */
-function importsOfParts() {
+function importsOfParts(root: string) {
   const imports = new Map<string, Map<string, string>>();
-  for (const found of readdirSync(ROOT, { recursive: true, encoding: 'utf8' })) {
+  for (const found of readdirSync(root, { recursive: true, encoding: 'utf8' })) {
     const file = found.replaceAll('\\', '/');
     if (!file.endsWith('.ts')) continue;
     const imported = imports.get(partOf(file)) ?? new Map();
     imports.set(partOf(file), imported);
-    const source = readFileSync(`${ROOT}/${file}`, 'utf8');
+    const source = readFileSync(`${root}/${file}`, 'utf8');
     for (const [, specifier = ''] of source.matchAll(/(?:from |import |import\()'(\.[^']+)'/g)) {
       const target = posix.join(posix.dirname(file), specifier);
       if (partOf(target) !== partOf(file)) imported.set(partOf(target), `${file} imports ${target}`);
@@ -25,7 +23,7 @@ function importsOfParts() {
 }
 
 test('no two folders or loose files of the domain import each other, directly or through others', () => {
-  const imports = importsOfParts();
+  const imports = importsOfParts('src/domain');
   expect(imports.get('findings')?.has('diagnosis')).toBe(true);
   const finished = new Set<string>();
   const cycles: string[][] = [];
@@ -38,4 +36,14 @@ test('no two folders or loose files of the domain import each other, directly or
   };
   for (const part of imports.keys()) visit(part, []);
   expect(cycles, 'Move what is shared into a folder below its users').toEqual([]);
+});
+
+test.each(['keys', 'holds'])('operations/%s is below all of its users', (folder) => {
+  const imports = importsOfParts('src/operations');
+  const users = [...imports].filter(([, used]) => used.has(folder)).map(([part]) => part);
+  expect(users).toContain('failover');
+  // A set visits what is added to it meanwhile.
+  const below = new Set(imports.get(folder)?.keys());
+  for (const part of below) for (const next of imports.get(part)?.keys() ?? []) below.add(next);
+  expect(users.filter((part) => below.has(part))).toEqual([]);
 });

@@ -20,8 +20,8 @@ import { containerOf, observedRole } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../node-handle';
+import { presentValue } from '../node-state';
 import { settleAll } from '../wait';
-import { presentValue } from './node-state';
 
 /** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). ms */
 export const NOTICED_MS = 1500;

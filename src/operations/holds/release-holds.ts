@@ -14,9 +14,9 @@ import { userAction } from '../../domain/user-actions';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../node-handle';
+import { presentValue, provesToHave } from '../node-state';
 import type { Remark } from '../remark';
 import { rest, settleAll } from '../wait';
-import { presentValue, provesToHave } from './node-state';
 
 interface ReleaseOptions {
   /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */

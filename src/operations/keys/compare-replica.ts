@@ -4,12 +4,11 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
-import { infoOf, keyCounts, runIn, type Server, scanKeys, sum, tryIn } from '../backup/keyspace';
-import { librariesOf } from '../backup/restore-functions';
 import { ownConnection } from '../node-handle';
 import { NotYet, waitUntil } from '../wait';
+import { librariesOf } from './functions';
 import { digestsOf, isSameDigest } from './key-digests';
-import { SETTLED_MS } from './settled-topology';
+import { infoOf, keyCounts, runIn, type Server, scanKeys, sum, tryIn } from './keyspace';
 
 export type Comparison =
   | { readonly kind: 'same' }
@@ -29,6 +28,9 @@ interface Pair {
 const UNAVAILABLE = /unknown (\w+ )?command|NOPERM|no permissions|can't run this command/i;
 
 const REPORT_MS = 2000;
+
+/** How long a replica may take to apply what its master has done. In ms. */
+const CAUGHT_UP_MS = 60_000;
 
 /** The clocks of two machines may disagree about whether a key has expired. In ms. */
 const EXPIRING_MS = 5000;
@@ -143,5 +145,5 @@ async function caughtUp({ master, replica, operation: { signal } }: Pair): Promi
     const lacks = Number(goal.get('master_repl_offset')) - Number(at.get('slave_repl_offset'));
     return lacks <= 0 || new NotYet(`${replica.name} lacks ${lacks} bytes`);
   };
-  await waitUntil(what, look, { signal, timeoutMs: SETTLED_MS, everyMs: 1 });
+  await waitUntil(what, look, { signal, timeoutMs: CAUGHT_UP_MS, everyMs: 1 });
 }

@@ -17,6 +17,9 @@ export interface Server {
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
 export const BULK_MS = 120_000;
 
+/** The highest index that an array can have (Redis 8.8). */
+export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
+
 const SCAN_COUNT = '1000';
 
 /**

@@ -1,5 +1,4 @@
-import { listOf, runIn, type Server } from '../backup/keyspace';
-import { LAST_ARRAY_INDEX } from '../backup/scripts';
+import { LAST_ARRAY_INDEX, listOf, runIn, type Server } from './keyspace';
 
 /** Collections with more elements, and strings with more bytes, are represented by their size. */
 const MAX_ELEMENTS = 1000;

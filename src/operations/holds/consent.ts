@@ -1,0 +1,21 @@
+import { inspectContainer } from '../../docker/containers/containers';
+import { writeTakeDownRecord } from '../../docker/records/take-down-records';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { containerOf } from '../../domain/topology';
+import type { NodeControl } from '../../monitor/roles';
+
+/** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
+export async function recordConsent(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { State } = await inspectContainer(engine, containerOf(node).id);
+  await writeTakeDownRecord(engine, topology, {
+    kind: 'consent',
+    topology: topology.id,
+    node: node.id,
+    startedAt: State.StartedAt,
+  });
+}

@@ -56,6 +56,7 @@ export function surfaceOf(
   { contributes }: Manifest,
   program: Command,
   rules: readonly { readonly id: string }[],
+  lintRules: readonly string[],
 ): string[] {
   return [
     ...contributes.commands.map(({ command }) => `command ${command}`),
@@ -71,5 +72,6 @@ export function surfaceOf(
     ]),
     ...[program, ...program.commands].flatMap(usage),
     ...rules.map(({ id }) => `finding ${id}`),
+    ...lintRules.map((id) => `lint ${id}`),
   ];
 }

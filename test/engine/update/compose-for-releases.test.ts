@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { forRelease, testRows } from '../../fixtures/variants';
 import for150 from './compose-for-1.5.0.json';
+import for160 from './compose-for-1.6.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const COMPOSE = `services:
@@ -18,8 +19,11 @@ const COMPOSE = `services:
 // The answers were recorded from each release. Never record them again.
 testRows<[string, string, readonly Line[], boolean]>([
   forRelease(['1.5.0', 'step by step', for150.stepByStep, true]),
-  ['1.5.0', 'at once', for150.atOnce, true],
+  forRelease(['1.5.0', 'at once', for150.atOnce, true]),
   forRelease(['1.5.0', 'without its file', for150.withoutFile, false]),
+  forRelease(['1.6.0', 'step by step', for160.stepByStep, true]),
+  ['1.6.0', 'at once', for160.atOnce, true],
+  forRelease(['1.6.0', 'without its file', for160.withoutFile, false]),
 ])(
   'a script for %s that repairs a Compose project %s gets the same exit codes, ids and JSON fields',
   async (_release, _how, script, hasFile) => {

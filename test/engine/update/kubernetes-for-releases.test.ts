@@ -9,6 +9,7 @@ import { ByHand } from '../../fixtures/by-hand';
 import { cli } from '../../fixtures/command-line';
 import { forRelease, testRows } from '../../fixtures/variants';
 import for150 from './kubernetes-for-1.5.0.json';
+import for160 from './kubernetes-for-1.6.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const hand = new ByHand();
@@ -94,7 +95,8 @@ afterAll(async () => {
 // The answers were recorded from each release. Never record them again.
 testRows<[string, readonly Line[]]>([
   forRelease(['1.5.0', for150]),
-  ['1.5.0, in brief,', for150.filter(({ brief }) => brief)],
+  forRelease(['1.6.0', for160]),
+  ['1.6.0, in brief,', for160.filter(({ brief }) => brief)],
 ])(
   'a script for %s that reads a namespace gets the same exit codes, ids and JSON fields',
   async (_, script) => {

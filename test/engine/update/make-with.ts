@@ -18,6 +18,7 @@ const COMMITS = {
   '1.3.0': 'e87cf217',
   '1.4.0': '981da7d4',
   '1.5.0': 'b9a942b3',
+  '1.6.0': '7be961a6',
 };
 
 export type Release = keyof typeof COMMITS;
@@ -56,7 +57,8 @@ export interface Wanted {
   /** One operation on an existing topology or container. Since 1.5.0. */
   readonly act?:
     | readonly ['backUp', topology: string]
-    | readonly ['stop' | 'dieInRestart', topology: string, nodeId: string]
+    | readonly ['stopAll', topology: string]
+    | readonly ['stop' | 'startWithLoss' | 'dieInRestart', topology: string, nodeId: string]
     | readonly ['dieInRecreation', containerId: string];
 }
 

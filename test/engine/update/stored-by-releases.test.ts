@@ -17,6 +17,7 @@ import { ByHand } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';
+import { UserProject } from '../../fixtures/user-project';
 import { describeRows, forRelease, testRows } from '../../fixtures/variants';
 import { makeWith, type Release, type Wanted } from './make-with';
 
@@ -54,101 +55,106 @@ const partsOf = (name: string): string[] =>
       .filter(Boolean),
   );
 
-describeRows<[Release]>([forRelease(['1.3.0']), forRelease(['1.4.0']), ['1.5.0']])('of %s', (release) => {
-  const make = (wanted: Wanted) => makeWith(release, wanted);
+describeRows<[Release]>([forRelease(['1.3.0']), forRelease(['1.4.0']), forRelease(['1.5.0']), ['1.6.0']])(
+  'of %s',
+  (release) => {
+    const make = (wanted: Wanted) => makeWith(release, wanted);
 
-  test('an exercise goes on at the same step, and keeps its transcript', { tags: ['release'] }, async () => {
-    const exerciseSpec = await newSpec();
-    const { progress, transcript = [] } = await make({ specs: [], exerciseSpec });
-    const topology = await readTopology(app, exerciseSpec.name);
-    expect([progress, topology.exercise]).toEqual(Array(2).fill({ shape: 'replication', done: 1 }));
-    expect(transcript).not.toEqual([]);
-    await doExerciseStep(app, topology, work());
-    expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
-    const entries = await transcriptOf(fixture.monitor, topology.id).ofExercise();
-    expect(entries).toEqual(expect.arrayContaining([...transcript]));
-    expect(entries.length).toBeGreaterThan(transcript.length);
-  });
+    test('an exercise goes on at the same step, and keeps its transcript', {
+      tags: ['release'],
+    }, async () => {
+      const exerciseSpec = await newSpec();
+      const { progress, transcript = [] } = await make({ specs: [], exerciseSpec });
+      const topology = await readTopology(app, exerciseSpec.name);
+      expect([progress, topology.exercise]).toEqual(Array(2).fill({ shape: 'replication', done: 1 }));
+      expect(transcript).not.toEqual([]);
+      await doExerciseStep(app, topology, work());
+      expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
+      const entries = await transcriptOf(fixture.monitor, topology.id).ofExercise();
+      expect(entries).toEqual(expect.arrayContaining([...transcript]));
+      expect(entries.length).toBeGreaterThan(transcript.length);
+    });
 
-  /** Has the release leave a topology to the next run, and makes the same request today. */
-  async function runAfter(agoMs: number): Promise<{ offered: string; taken: string }> {
-    const options = { image: 'redis:8.0', replicas: 0, extraConfig: [`slowlog-max-len ${randomInt(1e9)}`] };
-    const [offered = ''] = (await make({ specs: [], offers: [{ options, agoMs }] })).offered;
-    removeLater(offered);
-    expect(partsOf(offered)).not.toEqual([]);
-    const redis = await startTopology({ ...options, reuse: true });
-    removeLater(redis.name);
-    await redis.remove();
-    return { offered, taken: redis.name };
-  }
+    /** Has the release leave a topology to the next run, and makes the same request today. */
+    async function runAfter(agoMs: number): Promise<{ offered: string; taken: string }> {
+      const options = { image: 'redis:8.0', replicas: 0, extraConfig: [`slowlog-max-len ${randomInt(1e9)}`] };
+      const [offered = ''] = (await make({ specs: [], offers: [{ options, agoMs }] })).offered;
+      removeLater(offered);
+      expect(partsOf(offered)).not.toEqual([]);
+      const redis = await startTopology({ ...options, reuse: true });
+      removeLater(redis.name);
+      await redis.remove();
+      return { offered, taken: redis.name };
+    }
 
-  test('an unused topology stays whole while it is on offer, whether or not a run takes it', {
-    tags: ['release'],
-  }, async () => {
-    const { offered } = await runAfter(0);
-    await succeed('verify', offered);
-    await succeed('down', offered);
-    expect(partsOf(offered)).toEqual([]);
-  });
+    test('an unused topology stays whole while it is on offer, whether or not a run takes it', {
+      tags: ['release'],
+    }, async () => {
+      const { offered } = await runAfter(0);
+      await succeed('verify', offered);
+      await succeed('down', offered);
+      expect(partsOf(offered)).toEqual([]);
+    });
 
-  test('an unused topology whose time is up is removed by the next run', async () => {
-    const { offered, taken } = await runAfter(2 * 3_600_000);
-    expect(taken).not.toBe(offered);
-    expect(partsOf(offered)).toEqual([]);
-  });
+    test('an unused topology whose time is up is removed by the next run', async () => {
+      const { offered, taken } = await runAfter(2 * 3_600_000);
+      expect(taken).not.toBe(offered);
+      expect(partsOf(offered)).toEqual([]);
+    });
 
-  test('the topology of a run that died is removed by the next run', { tags: ['release'] }, async () => {
-    const options = { image: 'redis:8.0', replicas: 0 };
-    const { abandoned = '' } = await make({ specs: [], abandons: options });
-    removeLater(abandoned);
-    expect(abandoned).not.toBe('');
-    const afterRun = async (): Promise<string[]> => {
-      await (await startTopology(options)).remove();
-      return partsOf(abandoned);
-    };
-    // Its lease has to lapse first.
-    await expect.poll(afterRun, { timeout: 90_000 }).toEqual([]);
-  });
+    test('the topology of a run that died is removed by the next run', { tags: ['release'] }, async () => {
+      const options = { image: 'redis:8.0', replicas: 0 };
+      const { abandoned = '' } = await make({ specs: [], abandons: options });
+      removeLater(abandoned);
+      expect(abandoned).not.toBe('');
+      const afterRun = async (): Promise<string[]> => {
+        await (await startTopology(options)).remove();
+        return partsOf(abandoned);
+      };
+      // Its lease has to lapse first.
+      await expect.poll(afterRun, { timeout: 90_000 }).toEqual([]);
+    });
 
-  test('an interrupted restore is reported, and the backup that it names settles it', {
-    tags: ['release'],
-  }, async () => {
-    const spec = await newSpec();
-    const { name } = spec;
-    await make({ specs: [spec], interruptsRestore: true });
-    // It waits for the lock of the killed process to lapse.
-    expect((await cli('status', name, '--json')).stdout).toContain('unfinished-restore');
-    const { source, backup = '' } = (await readTopology(app, name)).unfinishedRestore ?? {};
-    expect(source).toBe(name);
-    await succeed('cli', name, 'FLUSHALL');
-    await succeed('restore', name, backup, '--yes');
-    expect(await succeed('cli', name, 'GET', 'b')).toContain('value of b');
-    expect(await succeed('status', name, '--json')).not.toContain('unfinished-restore');
-  });
+    test('an interrupted restore is reported, and the backup that it names settles it', {
+      tags: ['release'],
+    }, async () => {
+      const spec = await newSpec();
+      const { name } = spec;
+      await make({ specs: [spec], interruptsRestore: true });
+      // It waits for the lock of the killed process to lapse.
+      expect((await cli('status', name, '--json')).stdout).toContain('unfinished-restore');
+      const { source, backup = '' } = (await readTopology(app, name)).unfinishedRestore ?? {};
+      expect(source).toBe(name);
+      await succeed('cli', name, 'FLUSHALL');
+      await succeed('restore', name, backup, '--yes');
+      expect(await succeed('cli', name, 'GET', 'b')).toContain('value of b');
+      expect(await succeed('status', name, '--json')).not.toContain('unfinished-restore');
+    });
 
-  test('a topology of which only the volumes are left is rebuilt with its data', async () => {
-    const spec = await newSpec();
-    await make({ specs: [spec] });
-    const { id, nodes } = await readTopology(app, spec.name);
-    await succeed('stop', spec.name);
-    execFileSync('docker', ['rm', ...nodes.map((node) => containerOf(node).id)]);
-    await succeed('start', spec.name, '--wait');
-    expect(await readTopology(app, spec.name)).toMatchObject({ id, state: 'complete', spec });
-    expect(await succeed('cli', spec.name, 'GET', 'b')).toContain('value of b');
-  });
+    test('a topology of which only the volumes are left is rebuilt with its data', async () => {
+      const spec = await newSpec();
+      await make({ specs: [spec] });
+      const { id, nodes } = await readTopology(app, spec.name);
+      await succeed('stop', spec.name);
+      execFileSync('docker', ['rm', ...nodes.map((node) => containerOf(node).id)]);
+      await succeed('start', spec.name, '--wait');
+      expect(await readTopology(app, spec.name)).toMatchObject({ id, state: 'complete', spec });
+      expect(await succeed('cli', spec.name, 'GET', 'b')).toContain('value of b');
+    });
 
-  test('the report of a drill keeps what it says about programs', { tags: ['release'] }, async () => {
-    const { topologies } = await make({ specs: [await newSpec()], drills: true });
-    const [{ id = '', activity = [] } = {}] = topologies;
-    const reports = activity.flatMap(({ drill }) => drill ?? []);
-    expect(reports).toMatchObject([{ programs: [{ name: 'worker', outcome: 'back', lostWrites: 0 }] }]);
-    await fixture.monitor.relist();
-    fixture.monitor.attention('dashboard', id);
-    await expect
-      .poll(() => app.timeline.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
-      .toEqual(reports);
-  });
-});
+    test('the report of a drill keeps what it says about programs', { tags: ['release'] }, async () => {
+      const { topologies } = await make({ specs: [await newSpec()], drills: true });
+      const [{ id = '', activity = [] } = {}] = topologies;
+      const reports = activity.flatMap(({ drill }) => drill ?? []);
+      expect(reports).toMatchObject([{ programs: [{ name: 'worker', outcome: 'back', lostWrites: 0 }] }]);
+      await fixture.monitor.relist();
+      fixture.monitor.attention('dashboard', id);
+      await expect
+        .poll(() => app.timeline.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
+        .toEqual(reports);
+    });
+  },
+);
 
 const findingsOf = async (name: string): Promise<string[]> =>
   JSON.parse((await cli('status', name, '--json')).stdout).findings.map(({ kind }: { kind: string }) => kind);
@@ -156,7 +162,7 @@ const findingsOf = async (name: string): Promise<string[]> =>
 const settingOf = async (at: NodeSnapshot, name: string) =>
   ((await fixture.run(at, 'CONFIG', 'GET', name)) as string[])[1];
 
-describeRows<[Release]>([['1.5.0']])('after an operation of %s', (release) => {
+describeRows<[Release]>([forRelease(['1.5.0']), ['1.6.0']])('after an operation of %s', (release) => {
   const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
   async function make(shape: Shape, changes: Partial<Spec>) {
@@ -264,5 +270,46 @@ describeRows<[Release]>([['1.5.0']])('after an operation of %s', (release) => {
     await succeed('repair', name, '--yes');
     expect(await hand.docker('ps', '-aq', '--no-trunc', '--filter', `name=${hand.prefix}`)).toBe(id);
     expect(await hand.cli('a', 'GET', 'b')).toBe('kept');
+  });
+});
+
+describeRows<[Release]>([['1.6.0']])('with the records of %s', (release) => {
+  const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
+
+  test('a replica whose newer data the user has given up starts without asking again', async () => {
+    const spec = await newSpec('replication', { replicas: 1, persistence: 'rdb' });
+    const { name } = spec;
+    await makeWith(release, { specs: [spec] });
+    const topology = await readTopology(app, name);
+    const [master, replica] = [headOf(topology), node(topology, (one) => one === replicasOf(topology)[0])];
+    await fixture.run(master, 'SAVE');
+    await fixture.run(master, 'SET', 'last', 'write');
+    await expect.poll(() => fixture.run(replica, 'GET', 'last')).toBe('write');
+    await act('stop', name, replica.id);
+    await succeed('kill', name, master.name);
+    await act('startWithLoss', name, master.id);
+    const volumes = String(
+      execFileSync('docker', ['volume', 'ls', '-q', '-f', `label=redis-topology-lab.name=${name}`]),
+    );
+    expect(volumes).toContain('redis-topology-lab-consent-');
+
+    expect(JSON.parse(await succeed('start', name, '--wait', '--json')).notes).toEqual([]);
+    expect(await succeed('cli', name, '--node', replica.name, 'MGET', 'b', 'last')).toBe('value of b\n\n');
+  });
+
+  test('a stopped topology that was created elsewhere is started by its id', {
+    tags: ['release', 'docker'],
+  }, async () => {
+    const project = await UserProject.create();
+    await project.pair();
+    await project.cli('a', 'SET', 'b', 'kept');
+    const { id } = await project.look('a');
+    await act('stopAll', id);
+    expect(await project.docker('ps', '-q', '--filter', `name=${project.prefix}`)).toBe('');
+    await succeed('start', id, '--wait');
+    expect([await project.cli('a', 'GET', 'b'), await project.cli('b', 'GET', 'b')]).toEqual([
+      'kept',
+      'kept',
+    ]);
   });
 });

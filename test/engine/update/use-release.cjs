@@ -109,18 +109,33 @@ const RELEASES = {
   '1.4.0': () => RELEASES['1.3.0'](),
   '1.5.0'() {
     moved = {
+      ...moved,
       'app/backup': 'app/backup/backup',
       'app/create': 'app/create/create',
       'app/exercise': 'app/exercise/exercise',
     };
     const app = RELEASES['1.4.0']();
-    const { stopNodes, restartNodes } = load('operations/lifecycle');
+    const { startNodes, stopNodes, restartNodes } = load('operations/lifecycle');
     const read = (name) => load('app/topologies').readTopology(app, name);
     const acts = {
       backUp: async (name) => app.backUp(await read(name)),
       async stop(name, nodeId) {
         await read(name);
         await stopNodes(app.monitor, [nodeId], operation);
+      },
+      /** Also finds topologies that were created elsewhere. */
+      async stopAll(name) {
+        const own = load('cli/application').createApplication(
+          { discovery: true },
+          load('domain/log').silentLog,
+        );
+        const ids = (await load('app/topologies').readTopology(own, name)).nodes.map(({ id }) => id);
+        await stopNodes(own.monitor, ids, operation);
+        await own.close();
+      },
+      async startWithLoss(name, nodeId) {
+        await read(name);
+        await startNodes(app.monitor, [nodeId], { ...operation, acceptLoss: true });
       },
       /** Calls `exit` when the node has stopped. */
       async dieInRestart(name, nodeId, exit) {
@@ -143,6 +158,13 @@ const RELEASES = {
       },
     };
     return { ...app, acts };
+  },
+  '1.6.0'() {
+    moved = {
+      'docker/replace-container': 'docker/containers/replace-container',
+      'docker/volumes': 'docker/volumes/volumes',
+    };
+    return RELEASES['1.5.0']();
   },
 };
 

@@ -131,6 +131,7 @@ export async function gatherEvidence(
     isMeantAsMaster: isMeantAsMaster(node, round.topology, round.rows),
     left: leftContainerOf(node, basics, round.rows),
     hold: holdsIn(round.records).find((hold) => hold.node === node.id),
+    isPausedByUs: round.pauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
     foreignSentinels: node.answer.kind === 'sentinel' ? foreignSentinels(node, otherNodes(round)) : [],
     lookup:
       inspected &&

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listAllContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
+import { readSentinelPauses } from '../docker/records/sentinel-pauses';
 import { readTakeDownRecords } from '../docker/records/take-down-records';
 import type { Finding, Rule } from '../domain/diagnosis/rule';
 import { errorMessage, throwIfCancelled } from '../domain/failure';
@@ -297,6 +298,7 @@ export class Diagnostics {
     const [rows, records] = engine
       ? await Promise.all([listAllContainers(engine), readTakeDownRecords(engine, topology.id)])
       : [[], []];
+    const isAnyPaused = topology.nodes.some(({ container }) => container?.state === 'paused');
     const round = {
       topology,
       engine,
@@ -310,6 +312,7 @@ export class Diagnostics {
       ),
       rows,
       records,
+      pauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
       holders: rows.map(({ facts: { id, name, publishedPort } }) => ({ id, name, port: publishedPort })),
       allNodes: store.topologies.flatMap(({ nodes }) => nodes),
       doubtfulSlots: doubtfulSlots(topology),

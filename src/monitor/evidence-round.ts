@@ -1,6 +1,7 @@
 import type { ContainerRow } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import type { Log } from '../domain/log';
+import type { SentinelPause } from '../domain/observed/sentinel-pause';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import type { TakeDownRecord } from '../domain/take-down/records';
 import type { NodeConnection } from '../redis/connection';
@@ -22,6 +23,7 @@ export interface EvidenceRound {
   /** All containers on the engine. */
   readonly rows: readonly ContainerRow[];
   readonly records: readonly TakeDownRecord[];
+  readonly pauses: readonly SentinelPause[];
   readonly holders: readonly PortHolder[];
   /** The nodes of all topologies on the engine. */
   readonly allNodes: readonly NodeSnapshot[];

@@ -25,6 +25,7 @@ import {
 } from '../../operations/verify/node-states';
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
+import { resumeLeftSentinels } from './resume-sentinels';
 
 export { deletedByStopping, type StopOptions } from '../../operations/lifecycle';
 export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';
@@ -139,6 +140,12 @@ export async function actOnNodes(
   const { run, confirm, doing, done, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
   const topologies = new Map(chosen.map(({ topology }) => [topology.id, topology]));
   const ids = chosen.map(({ node }) => node.id);
+  const resume = async (wanted?: readonly string[]): Promise<Remark[]> => {
+    const remarks: Remark[] = [];
+    for (const topology of topologies.values())
+      remarks.push(...(await resumeLeftSentinels(app, topology, operation, wanted)));
+    return remarks;
+  };
   const all = async (own: OperationContext): Promise<readonly Remark[]> => [
     ...(await run(app.monitor, ids, own, options)),
     ...(await confirm(app.monitor, ids, own)),
@@ -164,5 +171,10 @@ export async function actOnNodes(
     };
     inAll = (own) => runOperation(app, topology, shown, own, inner);
   }
-  return inAll(operation);
+  // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
+  return [
+    ...(name === 'unpause' || name === 'restart' ? await resume(ids) : []),
+    ...(await inAll(operation)),
+    ...(gathers.includes('start') ? await resume() : []),
+  ];
 }

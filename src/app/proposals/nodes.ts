@@ -10,6 +10,7 @@ import { stoppedAs } from '../../operations/newest-copy/read-member';
 import type { Application } from '../application';
 import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';
+import { resumeLeftSentinels } from '../lifecycle/resume-sentinels';
 import { selectContainerNodes } from '../select-node';
 import { keepTopology } from '../temporary/keep-topology';
 import type { Proposal } from './proposal';
@@ -105,7 +106,13 @@ export async function proposeNodeAction(
     const run = async (operation: OperationContext): Promise<NodesChanged> => {
       // Whoever starts a topology means to use it, whether or not it was running.
       await keepTopology(app, topology, operation);
-      return { nodes: [], summary, remarks: [] };
+      const resumed = action === 'start' ? await resumeLeftSentinels(app, topology, operation) : [];
+      const remarks = resumed.map(({ what }) => what);
+      return {
+        nodes: [],
+        summary: remarks.length > 0 ? text('None of these nodes is stopped.') : summary,
+        remarks,
+      };
     };
     return { title: summary, remarks: [], lines: [], run };
   }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { Failure, throwIfCancelled } from '../../domain/failure';
+import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import { shortContainerId } from '../../domain/format';
 import { type Text, text } from '../../domain/text';
 import { getOrCreate } from '../../domain/util/cache';
@@ -197,10 +197,17 @@ export function pauseContainer(engine: Engine, id: string, signal?: AbortSignal)
   return act(engine, id, what, (c, abortSignal) => c.pause({ abortSignal }), signal);
 }
 
-/** Resumes a paused container. @throws Failure, Cancelled. */
-export function unpauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+/** Resumes a paused container. No error if it is running already. @throws Failure, Cancelled. */
+export async function unpauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const what = text('Container {0} could not be unpaused', shortContainerId(id));
-  return act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }), signal);
+  try {
+    await act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }), signal);
+  } catch (error) {
+    // Engines refuse that with different codes and words.
+    if (!/not paused|must be paused/i.test(errorMessage(error))) throw error;
+    const { State } = await inspectContainer(engine, id, signal);
+    if (!State.Running || State.Paused) throw error;
+  }
 }
 
 /** Sends a signal, such as SIGKILL or SIGSTOP, to a container's main process. @throws Failure, Cancelled. */

@@ -41,6 +41,8 @@ export interface NodeEvidence {
   readonly left?: LeftContainer | undefined;
   /** A setting that we have changed on it, and not set back. */
   readonly hold?: Hold | undefined;
+  /** Whether it is a sentinel that we have paused around the start of an old master. */
+  readonly isPausedByUs?: boolean;
   /** The names of the other servers in its container, also those of other topologies. */
   readonly sharesContainerWith?: readonly string[];
   /** Set for a data node that would load its modules twice unless this extension starts it. */

@@ -1,3 +1,4 @@
+import { readSentinelPauses } from '../../docker/records/sentinel-pauses';
 import { readTakeDownRecords } from '../../docker/records/take-down-records';
 import { startableNodes } from '../../domain/capabilities';
 import { assertChecks, type Check } from '../../domain/checks';
@@ -18,6 +19,7 @@ import { rebuild, startNodes } from '../lifecycle';
 import { nodeHandles } from '../node-handle';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import type { Remark } from '../remark';
+import { resumeSentinels } from '../resume-sentinels';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
 import { NotYet, settleAll, waitUntil } from '../wait';
@@ -63,6 +65,10 @@ export async function bringUp(
     const ids = stopped.map((node) => node.id);
     remarks.push(...(await startNodes(monitor, ids, operation)));
     await confirmStarted(monitor, ids, operation);
+  }
+  if ((await readSentinelPauses(engine, there)).length > 0) {
+    const resume = (own: OperationContext) => resumeSentinels(monitor, there.id, own);
+    remarks.push(...(await (operation.withLock ? operation.withLock(resume) : resume(operation))));
   }
   if (there.exercise) assertPossible(await monitor.query(there.id), 'wait');
   operation.step(text('Waiting until {0} is ready', there.name));

@@ -36,6 +36,7 @@ import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
 import { outdatedMasters } from '../newest-copy/plan-starts';
 import { explained } from '../node-handle';
+import { resumeSentinels } from '../resume-sentinels';
 import { renewCertificate } from '../tls/renew-certificate';
 import { confirmStarted } from '../verify/node-states';
 import { rest } from '../wait';
@@ -206,13 +207,15 @@ async function doStep(
       return;
     }
     case 'start': {
+      const resumed =
+        step.how === 'start' ? [] : await resumeSentinels(monitor, topology.id, operation, [step.node.id]);
       const said = await (step.how === 'start' ? startNodes : unpauseNodes)(
         monitor,
         [step.node.id],
         operation,
       );
       // Later steps change the roles that other remarks are about.
-      remarks.push(...said.filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
+      remarks.push(...[...resumed, ...said].filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
     }
   }
 }

@@ -3,15 +3,26 @@
  * started as a master, even for a moment, they would make its successor copy its older data.
  */
 
-import { pauseContainer, unpauseContainer } from '../../docker/containers/containers';
+import { inspectContainer, pauseContainer, unpauseContainer } from '../../docker/containers/containers';
+import type { Engine } from '../../docker/engine';
+import { removeSentinelPause, writeSentinelPause } from '../../docker/records/sentinel-pauses';
 import { nodeRef } from '../../domain/failover/failover-plan';
 import { newMasterRef } from '../../domain/failover/master-address';
 import { errorMessage, Failure } from '../../domain/failure';
 import { monitoredName } from '../../domain/health/node-health';
+import { someNames } from '../../domain/node-names';
+import type { SentinelPause } from '../../domain/observed/sentinel-pause';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { containerOf, findNodeByName, nodeAt, serversBeside } from '../../domain/topology';
+import {
+  containerOf,
+  findNodeByName,
+  isUp,
+  nodeAt,
+  observedRole,
+  serversBeside,
+} from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
@@ -34,7 +45,13 @@ const misledAbout = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnap
       ),
   );
 
-/** Freezes the sentinels that are not known to name `master` while the old master starts and is demoted. @throws Failure */
+/**
+ * Freezes the sentinels that are not known to name `master` while the old master starts and is demoted.
+ *
+ * The pause must not end by itself: if this process died before the demotion, the sentinels would wake up to the very
+ * master that they are kept from. So it is recorded first, and resume-sentinels.ts ends it in a later operation.
+ * @throws Failure; what `start` throws
+ */
 export async function withoutMisledSentinels(
   monitor: NodeControl,
   topologyId: string,
@@ -46,16 +63,65 @@ export async function withoutMisledSentinels(
   const alone = misledAbout(master, topology).filter(
     (node) => serversBeside(node, topology.nodes).length === 0,
   );
+  if (alone.length === 0) return start();
+  const { Id, State } = await inspectContainer(engine, containerOf(master).id);
+  const pause: SentinelPause = {
+    kind: 'pause',
+    sentinels: alone.map((node) => containerOf(node).id),
+    master: Id,
+    masterStartedAt: State.StartedAt,
+    stopped: topology.nodes
+      .filter((node) => node.intended !== 'sentinel' && !isUp(node))
+      .flatMap(({ container }) => container?.id ?? []),
+  };
+  await writeSentinelPause(engine, topology, pause);
   const paused: string[] = [];
+  const end = async (): Promise<void> => {
+    await settleAll(paused.map((id) => unpauseContainer(engine, id)));
+    await removeSentinelPause(engine, pause);
+  };
   try {
-    for (const { id } of alone.map(containerOf)) {
+    for (const id of pause.sentinels) {
       await pauseContainer(engine, id);
       paused.push(id);
     }
     await start();
-  } finally {
-    await settleAll(paused.map((id) => unpauseContainer(engine, id)));
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    const now = await monitor.query(topologyId, { relist: true, retry: true });
+    const rivals = await returnedMasters(engine, now, pause);
+    if (rivals.length > 0) throw error instanceof Failure ? stillPaused(error, rivals) : error;
+    await end();
+    throw error;
   }
+  await end();
+}
+
+const stillPaused = (failure: Failure, rivals: readonly NodeSnapshot[]): Failure =>
+  new Failure(failure.what, {
+    why: failure.why,
+    next: text(
+      'The sentinels stay paused. Stop {0} or make it a replica (REPLICAOF), and then use {1}.',
+      someNames(rivals),
+      userAction('repair'),
+    ),
+    remedies: failure.remedies,
+    cause: failure,
+  });
+
+/** The nodes that have started since the pause began, and are not known to be replicas. @throws Failure */
+export async function returnedMasters(
+  engine: Engine,
+  { nodes }: TopologySnapshot,
+  { stopped }: SentinelPause,
+): Promise<NodeSnapshot[]> {
+  const found: NodeSnapshot[] = [];
+  for (const node of nodes) {
+    if (!node.container || !stopped.includes(node.container.id) || observedRole(node) === 'replica') continue;
+    // The engine's list may not show a start that was requested a moment ago.
+    if ((await inspectContainer(engine, node.container.id)).State.Running) found.push(node);
+  }
+  return found;
 }
 
 /** @returns a remark if some sentinels still name another master @throws Cancelled, LockLost */

@@ -94,6 +94,7 @@ test('clients need not reach the container’s address if redirections name anot
     holders: [],
     rows: [],
     records: [],
+    pauses: [],
     doubtfulSlots: [],
     certified: false,
     isRoutine: false,

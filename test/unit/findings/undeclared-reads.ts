@@ -26,6 +26,7 @@ const INPUTS: Record<keyof NodeEvidence, Input | undefined> = {
   otherServers: 'container',
   left: 'container',
   hold: 'container',
+  isPausedByUs: 'container',
   strayKeys: 'cluster',
   strandedKeys: 'keys',
   config: 'config',

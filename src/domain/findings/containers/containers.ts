@@ -304,6 +304,7 @@ export const paused: Rule = {
   find: (snapshot) => {
     const found = snapshot.nodes.filter((n) => n.container?.state === 'paused');
     if (found.length === 0) return [];
+    const ours = found.filter(({ evidence }) => evidence?.isPausedByUs);
     return [
       {
         about: idsOf(found).join(' '),
@@ -311,9 +312,15 @@ export const paused: Rule = {
           found.length === 1
             ? text('{0} is paused', namesOf(found))
             : text('{0} nodes are paused: {1}', found.length, someNames(found)),
-        why: text(
-          'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
-        ),
+        why:
+          ours.length > 0
+            ? text(
+                'Topology Lab has paused {0} for the start of an old master, and has not finished. Do not unpause it with Docker: it could make the new master copy older data. The repair first makes the old master a replica.',
+                someNames(ours),
+              )
+            : text(
+                'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
+              ),
         nodes: idsOf(found),
         evidence: found.slice(0, 6).map((node) => evidenceLine(node, containerOf(node).status)),
         remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),

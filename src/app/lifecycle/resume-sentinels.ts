@@ -1,0 +1,39 @@
+import { readSentinelPauses } from '../../docker/records/sentinel-pauses';
+import type { OperationContext } from '../../domain/operation-context';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import type { Remark } from '../../operations/remark';
+import { resumeSentinels } from '../../operations/resume-sentinels';
+import type { Application } from '../application';
+import { TopologyBusy } from '../locks/topology-locks';
+import { runOperation } from '../run-operation';
+
+/**
+ * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
+ * @param wanted ids of nodes that are about to be woken. If given, only a pause of one of those is ended
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function resumeLeftSentinels(
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  wanted?: readonly string[],
+): Promise<Remark[]> {
+  const pauses = await readSentinelPauses(await app.monitor.connect(), topology);
+  const isConcerned = topology.nodes.some(
+    ({ id, container }) =>
+      (wanted?.includes(id) ?? true) &&
+      pauses.some(({ sentinels }) => sentinels.includes(container?.id ?? '')),
+  );
+  if (!isConcerned) return [];
+  const doing = text('Unpausing the sentinels of {0}', topology.name);
+  try {
+    return await runOperation(app, topology, { doing }, operation, (own) =>
+      resumeSentinels(app.monitor, topology.id, own, wanted),
+    );
+  } catch (error) {
+    // Scripts start nodes side by side. The operation that is at work ends its own pause.
+    if (error instanceof TopologyBusy && !wanted) return [];
+    throw error;
+  }
+}

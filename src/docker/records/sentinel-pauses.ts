@@ -1,0 +1,51 @@
+/** Keeps a pause of sentinels in the label of an empty volume, so that a later process can end it safely. */
+
+import type { SentinelPause } from '../../domain/observed/sentinel-pause';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { isRecord, parseJson } from '../../domain/util/json';
+import type { Engine } from '../engine';
+import { LABEL, writeTopologyLabels } from '../labels';
+import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+
+const volumeOf = ({ sentinels: [first = ''] }: SentinelPause): string =>
+  `redis-topology-lab-pause-${first.slice(0, 16)}`;
+
+/** @throws Failure */
+export async function writeSentinelPause(
+  engine: Engine,
+  { id: topology, name, file, origin }: TopologySnapshot,
+  pause: SentinelPause,
+): Promise<void> {
+  // Labels cannot change, and a pause that the user has ended with Docker has left its volume.
+  await removeSentinelPause(engine, pause);
+  const labels = {
+    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    [LABEL.takeDown]: JSON.stringify(pause),
+  };
+  await createVolume(engine, { name: volumeOf(pause), labels });
+}
+
+/** @throws Failure */
+export const removeSentinelPause = (engine: Engine, pause: SentinelPause): Promise<void> =>
+  removeVolume(engine, volumeOf(pause));
+
+/** @throws Failure */
+export async function readSentinelPauses(
+  engine: Engine,
+  { nodes, shape }: TopologySnapshot,
+): Promise<SentinelPause[]> {
+  if (shape !== 'sentinel') return [];
+  return (await listTakeDownVolumes(engine))
+    .map(({ labels }) => parseJson(labels[LABEL.takeDown] ?? ''))
+    .filter(isSentinelPause)
+    .filter(({ sentinels }) => nodes.some(({ container }) => container && sentinels.includes(container.id)));
+}
+
+const areStrings = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((one) => typeof one === 'string');
+
+/** Anyone can write labels. */
+const isSentinelPause = (value: unknown): value is SentinelPause =>
+  isRecord(value) &&
+  value.kind === 'pause' &&
+  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(areStrings);

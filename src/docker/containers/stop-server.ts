@@ -22,6 +22,9 @@ const SAVED_SECONDS = 1_000_000_000;
  */
 const ASKED_AGAIN_MS = 3000;
 
+/** Each check of a server behind a shell starts a process in its container, and a save can take minutes. ms */
+const CHECKED_AGAIN_MS = 500;
+
 /**
  * Stops a server's container, giving the server time to save. No error if it is not running.
  * @throws Failure, also if the server refuses to exit because it cannot save; Cancelled
@@ -38,8 +41,9 @@ export async function stopServer(engine: Engine, id: string, signal?: AbortSigna
   };
   // An init process would end the shell, and the server would be killed with the container.
   while (container && hasInit(container) && (await signalServers())) {
-    await assertSaves(engine, id);
+    await sleep(CHECKED_AGAIN_MS);
     throwIfCancelled(signal);
+    await assertSaves(engine, id);
   }
   const givenUp = new AbortController();
   const waiting = AbortSignal.any([givenUp.signal, ...(signal ? [signal] : [])]);

@@ -213,6 +213,7 @@ async function start(
   for (const part of parts) counter.begin(part.from, part.to, slotsOf(part));
   try {
     await guard.begin();
+    await control.proveLock();
     await job.start(parts);
     for (;;) {
       const states = await guarded(guard, () => job.look());

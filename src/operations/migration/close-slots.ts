@@ -87,6 +87,7 @@ return 1`;
  * @throws Failure
  */
 export async function closeEmptySlots(node: MigrationNode, slots: readonly number[]): Promise<number[]> {
+  await node.proveLock();
   if ((await runScript(node, CLOSE_EMPTY, slots)) === undefined)
     await setSlots(node, slots, { state: 'stable' });
   const counts = await countKeys(node, slots);

@@ -20,6 +20,7 @@ import { clusterHoldRecords, type HoldRecords } from '../holds/holds';
 import { explained } from '../node-handle';
 import { KeyLedger } from './key-ledger';
 import { KeysInDoubt } from './keys-in-doubt';
+import { lostLock, withOpenSlots } from './lost-lock';
 import { printableKey } from './migrate-keys';
 import { MigrationNodes } from './migration-node';
 import { MigrationRoom } from './migration-room';
@@ -67,7 +68,7 @@ export function migrate(
 ): Promise<MigrationResult> {
   return migrations.run(topology.id, operation, async (control, tell) => {
     const counter = new MigrationCounter(size.method, size.slots, size.keys, monitor.now);
-    const nodes = new MigrationNodes(monitor, topology);
+    const nodes = new MigrationNodes(monitor, topology, control.proveLock);
     const room = new MigrationRoom(monitor, topology, nodes, { ...operation, signal: control.signal });
     const doubts = new KeysInDoubt(control.proveLock);
     let isConfirmed = false;
@@ -102,7 +103,11 @@ export function migrate(
       return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
     } catch (error) {
       const evictions = isConfirmed ? [] : await room.evictionsSoFar();
-      throw unfinished(error, counter.openSlots, [...evictions, ...lateKeys(doubts)]);
+      const warnings = [...evictions, ...lateKeys(doubts)];
+      const lost = await lostLock(error, control.proveLock, monitor.log);
+      throw lost
+        ? await withOpenSlots(lost, monitor, topology.id, warnings)
+        : unfinished(error, counter.openSlots, warnings);
     } finally {
       clearInterval(telling);
       tell(counter.progress(control));

@@ -48,10 +48,15 @@ export interface MigrationNode {
   readonly control: NodeConnection;
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
   readonly inside: NodeConnection | undefined;
+  /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
+  readonly proveLock: () => Promise<void>;
 }
 
 /** The part of a {@link MigrationNode} that is known before connecting. */
-type MigrationAddress = Pick<MigrationNode, 'id' | 'name' | 'clusterId' | 'address' | 'port' | 'hadSlots'>;
+type MigrationAddress = Pick<
+  MigrationNode,
+  'id' | 'name' | 'clusterId' | 'address' | 'port' | 'hadSlots' | 'proveLock'
+>;
 
 /** Connections to a node, opened on first use. */
 function migrationNodeAt(address: MigrationAddress, target: Target, replicatedSlots: boolean): MigrationNode {
@@ -72,9 +77,15 @@ function migrationNodeAt(address: MigrationAddress, target: Target, replicatedSl
 export class MigrationNodes {
   readonly #byId = new Map<string, MigrationNode>();
   readonly #monitor: ServerAccess;
+  readonly #proveLock: () => Promise<void>;
   #topology: TopologySnapshot;
 
-  constructor(monitor: ServerAccess, topology: TopologySnapshot) {
+  constructor(
+    monitor: ServerAccess,
+    topology: TopologySnapshot,
+    proveLock: () => Promise<void> = async () => {},
+  ) {
+    this.#proveLock = proveLock;
     this.#monitor = monitor;
     this.#topology = topology;
   }
@@ -100,6 +111,7 @@ export class MigrationNodes {
       address: hostOf(node) ?? self.ip,
       port: node.port,
       hadSlots: ownSlots(node).length > 0,
+      proveLock: this.#proveLock,
     };
     const migrationNode = migrationNodeAt(place, target, replicatesSlots(node));
     this.#byId.set(nodeId, migrationNode);
@@ -148,7 +160,7 @@ export type SlotState =
 /**
  * Sets the state of slots on a node. Where that waits for replicas, several connections do it in parallel.
  * @param onWait called when replicas do not follow in time and it is tried again
- * @throws Failure with the node and the slot it rejected
+ * @throws Failure with the node and the slot it rejected; LockLost
  */
 export async function setSlots(
   node: MigrationNode,
@@ -174,6 +186,8 @@ async function tell(
 ): Promise<void> {
   let left = slots;
   for (let attempt = 1; ; attempt++) {
+    // While this process stood still, another may have closed these slots.
+    await node.proveLock();
     const replies = await connection
       .batch(
         left.map((slot) => command(slot, state)),

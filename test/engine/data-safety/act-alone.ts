@@ -1,13 +1,14 @@
 import { spawn } from 'node:child_process';
 import { applicationOn } from '../../../src/app/application';
 import { errorMessage, Failure } from '../../../src/domain/failure';
+import { render } from '../../../src/domain/text';
 import { Fixture, pollTopology } from '../../fixtures/fixture';
 import { ACTS } from './acts';
 import { type Moment, withFaultAt } from './moments';
 
 /**
  * A window that stops or stands still while it acts. Arguments: the act, the topology's id, what befalls the window, at
- * which moment, and for how long (s).
+ * which moment, and for how long (s); without that, it stands still until it is woken.
  */
 async function main(): Promise<void> {
   const [, , act = '', id = '', befalls, moment, forSeconds] = process.argv;
@@ -17,7 +18,7 @@ async function main(): Promise<void> {
   const harm = async (): Promise<void> => {
     if (befalls === 'stops') process.kill(process.pid, 'SIGKILL');
     const wake = `sleep ${forSeconds}; kill -CONT ${process.pid}`;
-    spawn('sh', ['-c', wake], { detached: true, stdio: 'ignore' }).unref();
+    if (forSeconds) spawn('sh', ['-c', wake], { detached: true, stdio: 'ignore' }).unref();
     process.kill(process.pid, 'SIGSTOP');
   };
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -27,7 +28,8 @@ async function main(): Promise<void> {
     (operation) => ACTS[act as keyof typeof ACTS](app, topology, operation),
     say,
   );
-  if (ended instanceof Failure) say(errorMessage(ended));
+  if (ended instanceof Failure)
+    say([errorMessage(ended), ...(ended.next ? [render(ended.next)] : [])].join('. '));
   else if (ended instanceof Error) throw ended;
   process.exit();
 }

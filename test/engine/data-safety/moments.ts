@@ -31,6 +31,7 @@ export const STEPS = {
 /** Moments within a step: when the reply arrives to the so-manyth command of a kind. They hold at any speed. */
 const COMMANDS = {
   'while keys move': [/^MIGRATE /, 20],
+  'as slots are opened': [/^CLUSTER SETSLOT \d+ IMPORTING/, 2],
   // The first batch is a single slot.
   'while slots move': [/^CLUSTER (MIGRATESLOTS|MIGRATION IMPORT) /, 2],
 } as const;

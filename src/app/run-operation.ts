@@ -87,6 +87,7 @@ export async function runOperation<O extends OperationContext, T>(
         // Scripts start several nodes side by side, so operations of the same kind take turns.
         if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || Date.now() > end)
           throw error;
+        operation.step(text('Waiting for another operation on {0} to finish', topology.name));
       }
   };
   return told({ ...operation, withLock });

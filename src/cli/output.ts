@@ -28,6 +28,9 @@ export function surviveClosedOutput(): void {
   });
 }
 
+/** How often a log without a terminal gets a line of progress, at most. In ms. */
+const SLOW_MS = 3000;
+
 /** Prints results on standard output, and everything else on standard error. */
 export class Output {
   readonly #options: OutputOptions;
@@ -38,6 +41,7 @@ export class Output {
   readonly #phases = new Set<string>();
   /** What `--verbose` has printed in the current phase, if the command has phases. */
   #told: Set<string> | undefined;
+  #latest: Text | undefined;
   readonly #closing = new AbortController();
   /** Aborted when nobody reads the results any more. */
   readonly closed: AbortSignal = this.#closing.signal;
@@ -67,12 +71,35 @@ export class Output {
     if (this.#phases.has(what.key)) return;
     this.#phases.add(what.key);
     this.#told = new Set();
-    const { json, verbose } = this.#options;
-    // Scripts may read JSON from both outputs together.
-    if (!json && !verbose && !this.#isWatched) this.note(`${SIGNS.pending} ${say(what)}`);
+    if (this.#needsLines) this.note(`${SIGNS.pending} ${say(what)}`);
+  }
+
+  /**
+   * Where steps are not shown, as in a CI log, prints the latest one every few seconds, if it is new. Quick work stays
+   * silent.
+   */
+  async showSlowSteps<T>(work: () => Promise<T>): Promise<T> {
+    if (!this.#needsLines) return work();
+    let shown = '';
+    const timer = setInterval(() => {
+      const line = this.#latest ? `${SIGNS.pending} ${say(this.#latest)}` : shown;
+      if (line !== shown) this.note(line);
+      shown = line;
+    }, SLOW_MS);
+    try {
+      return await work();
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  /** Whether progress gets lines of its own. Not with JSON, which scripts may read from both outputs together. */
+  get #needsLines(): boolean {
+    return !this.#options.json && !this.#options.verbose && !this.#isWatched;
   }
 
   step(what: Text): void {
+    this.#latest = what;
     this.#tell(say(what));
     if (this.#options.verbose || !this.#isWatched) return;
     const line = terminalText(withoutSecrets(say(what))).slice(0, (process.stderr.columns || 80) - 1);

@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/failure';
+import type { OperationContext } from '../domain/operation-context';
 import { type Text, text } from '../domain/text';
+import { reportingWait } from './report-wait';
 
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
 export class NotYet {
@@ -15,6 +17,10 @@ interface WaitOptions {
   readonly everyMs?: number;
   /** What the user can do after a timeout. */
   readonly next?: Text;
+  /** If given, a wait that lasts is reported as a step, with what is still missing. */
+  readonly step?: OperationContext['step'];
+  /** The text of that step, if what is awaited does not read as one. */
+  readonly shown?: Text;
 }
 
 /**
@@ -22,16 +28,25 @@ interface WaitOptions {
  * @throws Failure on timeout, with what was awaited and the last NotYet
  * @throws Cancelled as soon as the signal is aborted
  */
-export async function waitUntil<T>(
+export function waitUntil<T>(what: Text, test: () => Promise<T | NotYet>, options: WaitOptions): Promise<T> {
+  const { step, shown = what } = options;
+  return step
+    ? reportingWait(step, shown, (because) => poll(what, test, options, because))
+    : poll(what, test, options);
+}
+
+async function poll<T>(
   what: Text,
   test: () => Promise<T | NotYet>,
   options: WaitOptions,
+  because?: (cause: string) => void,
 ): Promise<T> {
   const end = Date.now() + options.timeoutMs;
   for (;;) {
     throwIfCancelled(options.signal);
     const found = await test();
     if (!(found instanceof NotYet)) return found;
+    because?.(found.because);
     if (Date.now() >= end) {
       throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(options.timeoutMs / 1000)), {
         why: found.because,

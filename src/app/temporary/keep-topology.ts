@@ -29,6 +29,7 @@ export async function keepTopology(
   const engine = await monitor.connect();
   const { lease } = await waitUntil(text('Checking {0}', name), () => tryLease(engine, topology, operation), {
     signal: operation.signal,
+    step: operation.step,
     timeoutMs: scaled(MAX_WAIT_MS),
   });
   if (!lease) return;

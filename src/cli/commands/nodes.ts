@@ -36,12 +36,14 @@ export function addCommands(program: Command): void {
           const { app, out, operation, options } = invocation;
           const proposal = await proposeNodeAction(app, topology, action, wanted);
           if (options.dryRun) return showPlans(invocation, proposal);
-          const { nodes, summary, remarks } = await proposal.run(operation);
+          const { nodes, summary, remarks } = await out.showSlowSteps(() => proposal.run(operation));
           if (wait)
-            await waitUntilUsable(invocation, topology).catch((error: unknown) => {
-              for (const done of [summary, ...remarks]) out.note(say(done));
-              throw error;
-            });
+            await out
+              .showSlowSteps(() => waitUntilUsable(invocation, topology))
+              .catch((error: unknown) => {
+                for (const done of [summary, ...remarks]) out.note(say(done));
+                throw error;
+              });
           out.result({ action, nodes, notes: remarks.map(say) }, [summary, ...remarks].map(say));
         }),
       );

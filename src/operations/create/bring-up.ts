@@ -200,7 +200,13 @@ export async function waitReady(
       const failed = checks.filter((check) => check.outcome === 'failed');
       return failed.length === 0 || notYet(failed);
     },
-    { signal: operation.signal, timeoutMs: withinMs, everyMs: 500 },
+    {
+      signal: operation.signal,
+      step: operation.step,
+      shown: text('Waiting until {0} is ready', name),
+      timeoutMs: withinMs,
+      everyMs: 500,
+    },
   );
   // The checks wait for the nodes, whose earlier answers may still say that they are down.
   await monitor.askAll(topologyId);

@@ -144,13 +144,10 @@ export async function informSentinels(
     return silent ? new NotYet(`${silent.name} does not answer`) : now;
   };
   try {
-    const options = { signal: operation.signal, timeoutMs: ANSWERS_MS, everyMs: 200 };
-    const topology = await waitUntil(
-      text('Waiting for the sentinels to finish their failover'),
-      look,
-      options,
-    );
+    const options = { signal: operation.signal, step: operation.step, timeoutMs: ANSWERS_MS, everyMs: 200 };
+    const topology = await waitUntil(text('Waiting for the sentinels to respond'), look, options);
     if (misledAbout(master, topology).length === 0) return undefined;
+    operation.step(text('Telling the sentinels that {0} is master', master.name));
     const actor = await connectNodes(monitor, topology, operation);
     const sentinels = runningSentinels(topology).map((node) => actor(nodeRef(node)));
     const to = actor(newMasterRef(topology, findNodeByName(topology, master.id)));

@@ -12,6 +12,7 @@ import { isLoading, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';
 import { serverVersionOf } from '../create/inspect-image';
 import type { Remark } from '../remark';
+import { reportingWait } from '../report-wait';
 import { runningImage } from '../running-image';
 import { forEachLimit, NotYet, rest, waitUntil } from '../wait';
 
@@ -52,11 +53,23 @@ const onEach =
   };
 
 /** The servers reply. One that runs but is still loading or silent gets a remark. */
-export const confirmStarted: Confirmation = onEach(async (monitor, node, { signal }) => {
+export const confirmStarted: Confirmation = onEach((monitor, node, { signal, step }) =>
+  reportingWait(step, text('Waiting for {0} to respond', node.name), (because) =>
+    awaitReply(monitor, node, signal, because),
+  ),
+);
+
+async function awaitReply(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  signal: AbortSignal,
+  because: (cause: string) => void,
+): Promise<Text | undefined> {
   const engine = await monitor.connect();
   for (const end = Date.now() + WITHIN_MS; ; await rest(100, signal)) {
     const silence = await whySilent(monitor, node);
     if (silence === undefined) return undefined;
+    because(silence);
     const why = await exitReport(engine, containerOf(node).id, signal);
     if (why !== undefined) {
       const next = text('Fix the problem shown in the node’s log, then start the node again.');
@@ -69,7 +82,7 @@ export const confirmStarted: Confirmation = onEach(async (monitor, node, { signa
     if (Date.now() >= end)
       return text('The container of {0} runs, but its server is not ready: {1}', node.name, silence);
   }
-});
+}
 
 /** A rebuilt node runs what its tag means now. Other people's images are not started just to learn their version. */
 async function versionNote(

@@ -15,7 +15,7 @@ import { settings } from '../settings';
 import { askingAboutLoss } from './accept-loss';
 import { confirm } from './confirm';
 import { pickDiscoveredNodes, pickNodes, pickShownNode } from './pick';
-import { withViewProgress } from './progress';
+import { withStatusProgress, withViewProgress } from './progress';
 
 /**
  * Creates a command that performs an action on the containers of the chosen nodes.
@@ -34,7 +34,7 @@ export const actOn = (
   action: NodeActionName,
   chosen: readonly ChosenNode[],
 ): Promise<void> =>
-  withViewProgress(context.log, async (operation) => {
+  withStatusProgress(context.log, async (operation) => {
     const proposal = await proposeActionOn(context, action, chosen);
     if (proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
     const { remarks } = await askingAboutLoss((acceptLoss) => proposal.run({ ...operation, acceptLoss }));

@@ -12,6 +12,14 @@ export function withViewProgress<T>(log: Log, work: (operation: OperationContext
   return run(log, { location: { viewId: VIEW_ID } }, work);
 }
 
+/** Like {@link withViewProgress}, and shows the steps in the status bar, because a view has no room for them. */
+export function withStatusProgress<T>(
+  log: Log,
+  work: (operation: OperationContext) => Promise<T>,
+): Promise<T> {
+  return withViewProgress(log, () => run(log, { location: ProgressLocation.Window }, work));
+}
+
 /**
  * Shows an operation's steps in a notification, along with details reported between them, which are not logged.
  * @param cancellable whether the operation can safely be stopped halfway

@@ -1,0 +1,42 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ByHand } from '../../fixtures/by-hand';
+import { cli, succeed } from '../../fixtures/command-line';
+import { headOf, replicasOf } from '../../fixtures/shards';
+import { topologiesPerTest } from '../../fixtures/topologies-per-test';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const { fixture, create } = topologiesPerTest();
+
+test('without a terminal, start --wait says on standard error what it waits for', async () => {
+  const t = await create('replication', 'redis:8.0', { replicas: 1, persistence: 'none' });
+  const name = replicasOf(t)[0]?.name ?? '';
+  await succeed('kill', t.name, name);
+  await fixture.run(
+    headOf(t),
+    'CONFIG',
+    'SET',
+    'repl-diskless-sync',
+    'yes',
+    'repl-diskless-sync-delay',
+    '12',
+    'repl-diskless-sync-max-replicas',
+    '0',
+  );
+  // More than the backlog holds, so that the replica needs the full synchronization that the master delays.
+  await fixture.run(headOf(t), 'CONFIG', 'SET', 'repl-backlog-size', '16384');
+  await fixture.run(headOf(t), 'SET', 'large', 'x'.repeat(200_000));
+  const { code, stdout, stderr } = await cli('start', t.name, '--wait');
+  expect({ code, stdout }).toEqual({ code: 0, stdout: `Started ${name}\n` });
+  expect(stderr.replace(/\s+/g, ' ')).toMatch(new RegExp(`… Waiting until ${t.name} is ready: .*${name}`));
+});
+
+test('restart says that a server is slow to load its data', { tags: ['release'] }, async () => {
+  const hand = new ByHand();
+  onTestFinished(() => hand.dispose(), 60_000);
+  await hand.run('a', 'redis:8.0', 'redis-server', '--key-load-delay', '4000000');
+  await expect.poll(() => hand.cli('a', 'MSET', 'k', '1', 'l', '2')).toBe('OK');
+  const { code, stderr } = await cli('restart', hand.name('a'));
+  expect(code, stderr).toBe(0);
+  expect(stderr).toContain(`… Waiting for ${hand.name('a')} to respond`);
+});

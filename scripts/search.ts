@@ -1,12 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { builtInSocket, endBuiltInEngine } from '../src/docker/connection/built-in-engine';
 import { listTopologyContainers } from '../src/docker/containers/containers';
 import { LABEL } from '../src/docker/labels';
 import { listTopologyVolumes } from '../src/docker/volumes/volumes';
 import { removeByLabel } from '../src/operations/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
-import { bundleEngine } from '../test/built-in/own-engine';
+import { bundleEngine, startCopy } from '../test/built-in/own-engine';
 import { Fixture } from '../test/fixtures/fixture';
 import { useBuiltInEngine } from '../test/lab/built-in-engine';
 import { findEngine } from '../test/lab/engine';
@@ -15,7 +16,7 @@ import { programOf } from '../test/lab/engines/program';
 import { buildExtension } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
-import { withLock } from '../test/lab/lock';
+import { withAnyLock } from '../test/lab/lock';
 import { cacheDir, resultsDir } from '../test/lab/paths';
 import { type Say, timedSay } from '../test/lab/say';
 import { requireRoot } from '../test/lab/unavailable';
@@ -24,6 +25,9 @@ import { DataRounds } from '../test/search/data-rounds';
 import { planChanges } from '../test/search/plan-changes';
 import { planRound } from '../test/search/plan-round';
 import { runRound } from '../test/search/run-round';
+import { SEQUENCE_IMAGES } from '../test/search/sequences/plan-sequence';
+import { compareBuilds, readResults } from '../test/search/sequences/report';
+import { SequenceRounds } from '../test/search/sequences/sequence-rounds';
 import { FaultRounds } from '../test/search/setups/fault-rounds';
 import { STATE_IMAGES } from '../test/search/states/plan-state';
 import { StateRounds } from '../test/search/states/state-rounds';
@@ -47,6 +51,12 @@ interface SearchOptions {
   readonly changes: boolean;
   /** Only do what users do, with the settings that they use, to topologies that are already damaged. */
   readonly states: boolean;
+  /** Only run sequences of writes, stops and starts, and keep account of the writes. */
+  readonly sequences: boolean;
+  /** The name under which the results of sequences are kept. */
+  readonly build: string;
+  /** Run nothing, and judge the last of these files with results of sequences against the others. */
+  readonly compare: readonly string[] | undefined;
   /** The server images to choose from. */
   readonly images: readonly string[];
   /** Only diagnose and repair Compose setups in which one thing was changed. Needs Docker. */
@@ -69,6 +79,9 @@ function searchOptions(args: string[]): SearchOptions {
     data: flag,
     changes: flag,
     states: flag,
+    sequences: flag,
+    build: text,
+    compare: text,
     images: text,
     faults: flag,
     docker: flag,
@@ -83,6 +96,7 @@ function searchOptions(args: string[]): SearchOptions {
   const seeds = values.seeds?.split(',').map(Number);
   if (seeds?.some(Number.isNaN)) throw new Error(`--seeds ${values.seeds}: not numbers with commas between`);
   const last = existsSync(nextFile) ? Number(readFileSync(nextFile, 'utf8')) : 1;
+  const usualImages = values.sequences ? SEQUENCE_IMAGES : values.states ? STATE_IMAGES : LAB_IMAGES;
   mkdirSync(resultsDir, { recursive: true });
   return {
     seed: number('seed', last),
@@ -93,7 +107,10 @@ function searchOptions(args: string[]): SearchOptions {
     data: values.data,
     changes: values.changes,
     states: values.states,
-    images: values.images?.split(',') ?? (values.states ? STATE_IMAGES : LAB_IMAGES),
+    sequences: values.sequences,
+    build: values.build ?? 'current',
+    compare: values.compare?.split(','),
+    images: values.images?.split(',') ?? usualImages,
     faults: values.faults,
     docker: values.docker || values.faults,
     verbose: values.verbose,
@@ -111,12 +128,15 @@ async function search(
     data,
     changes,
     states,
+    sequences,
     images,
     faults,
     verbose,
   }: SearchOptions,
   faultRounds: FaultRounds,
   stateRounds: StateRounds,
+  sequenceRounds: SequenceRounds,
+  sockets: readonly string[],
   ending: AbortSignal,
   say: Say,
 ) {
@@ -124,19 +144,27 @@ async function search(
   const end = Date.now() + forMs;
   const underWay = new Set<number>();
   let next = first;
-  const workers = Array.from({ length: atOnce }, async () => {
+  const workers = Array.from({ length: atOnce }, async (_, worker) => {
     const dataRounds = new DataRounds(images);
     while (next < first + rounds && Date.now() < end && !ending.aborted) {
       const seed = seeds?.[next - first] ?? next;
       next++;
       underWay.add(seed);
-      const all = !data && !changes && !states && !faults;
+      const all = !data && !changes && !states && !faults && !sequences;
       const survivesFaults = !all || (await passes(seed, images, verbose, say));
       const keepsData = !(all || data) || (await dataRounds.passes(seed, verbose, say));
       const survivesChanges = !(all || changes) || (await passesChanges(seed, images, verbose, say));
       const survivesDamage = !(all || states) || (await stateRounds.passes(seed, verbose, say));
       const isDiagnosed = !faults || (await faultRounds.passes(seed, verbose, say));
-      if (!survivesFaults || !keepsData || !survivesChanges || !survivesDamage || !isDiagnosed)
+      const keepsWrites = !sequences || (await sequenceRounds.passes(seed, sockets[worker], verbose, say));
+      if (
+        !survivesFaults ||
+        !keepsData ||
+        !survivesChanges ||
+        !survivesDamage ||
+        !isDiagnosed ||
+        !keepsWrites
+      )
         failed.push(seed);
       underWay.delete(seed);
       if (!seeds) writeFileSync(nextFile, String(Math.min(next, ...underWay)));
@@ -185,9 +213,17 @@ async function passesChanges(
 live(async (atEnd, ending) => {
   const options = searchOptions(process.argv.slice(2));
   const say = timedSay();
-  const run = async (): Promise<number> => {
+  if (options.compare) {
+    const { text, passed } = compareBuilds(options.compare.map(readResults));
+    console.log(text);
+    return passed ? 0 : 1;
+  }
+  /** @param ownEngines starts an engine for each worker, and returns their sockets */
+  const run = async (ownEngines?: () => Promise<string[]>): Promise<number> => {
     await ensureImages(options.faults ? LAB_IMAGES : options.images, say);
-    if (!((options.faults || options.states) && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
+    const takesOtherBuilds = options.faults || options.states || options.sequences;
+    if (!(takesOtherBuilds && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
+    const sockets = (await ownEngines?.()) ?? [];
     const faultRounds = new FaultRounds();
     if (options.faults) {
       requireRoot();
@@ -201,7 +237,9 @@ live(async (atEnd, ending) => {
     const stateRounds = new StateRounds(options.images);
     // Also after Ctrl-C, which is how a search without a limit ends.
     atEnd(async () => stateRounds.summarize(say));
-    const failed = await search(options, faultRounds, stateRounds, ending, say);
+    const sequenceRounds = new SequenceRounds(options, ending);
+    atEnd(async () => sequenceRounds.summarize(say));
+    const failed = await search(options, faultRounds, stateRounds, sequenceRounds, sockets, ending, say);
     say(failed.length > 0 ? `failed: ${failed.join(', ')}` : 'every round passed');
     return failed.length > 0 ? 1 : 0;
   };
@@ -211,19 +249,30 @@ live(async (atEnd, ending) => {
     return run();
   }
   // A separate engine, so that tests and other topologies are not slowed down.
-  return withLock('search-engine', async () => {
+  return withAnyLock(['search-engine', 'search-engine-2'], async (name) => {
     const docker = { ...process.env };
-    const engine = await useBuiltInEngine(
-      join(cacheDir, 'search-engine'),
-      bundleEngine(join(cacheDir, 'search-engine.cjs')),
+    const folder = join(cacheDir, name);
+    const command = bundleEngine(`${folder}.cjs`);
+    const engine = await useBuiltInEngine(folder, command);
+    // On a shared engine, every command of a sequence would list and query the topologies of all the others.
+    const copies = Array.from(
+      { length: options.sequences ? options.atOnce : 0 },
+      (_, i) => `${folder}.${i + 1}`,
     );
-    atEnd(() => engine.stop());
+    const startCopies = async (): Promise<string[]> => {
+      await Promise.all(copies.map((copy) => startCopy(folder, copy, command)));
+      return copies.map(builtInSocket);
+    };
+    const stop = async (): Promise<void> => {
+      await Promise.all([engine.stop(), ...copies.map((copy) => endBuiltInEngine(copy, true))]);
+    };
+    atEnd(stop);
     try {
       await removeRemains();
       await copyBuiltImages(options.images, docker);
-      return await run();
+      return await run(startCopies);
     } finally {
-      await engine.stop();
+      await stop();
     }
   });
 });

@@ -41,7 +41,7 @@ export function bundleEngine(outfile: string): string[] {
 }
 
 /** Starts an engine whose images are hard links to those in `source`. */
-async function startCopy(source: string, folder: string, command: readonly string[]): Promise<void> {
+export async function startCopy(source: string, folder: string, command: readonly string[]): Promise<void> {
   await endBuiltInEngine(folder, false);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { mode: 0o700 });

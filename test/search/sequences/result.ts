@@ -1,0 +1,46 @@
+import type { Sequence } from './sequence';
+
+/** The kinds of findings, with their headings in a report. */
+export const FINDINGS = {
+  silentLoss: 'Lost silently',
+  backedUpLoss: 'Lost, but in a backup',
+  excusedLoss: 'Lost, excused',
+  outdatedMaster: 'Outdated master',
+  refusal: 'Refusal',
+  needlessHold: 'Needless hold',
+  leftoverHold: 'Hold left over',
+  needlessBackup: 'Needless backup',
+  notWhole: 'Not whole at the end',
+  error: 'Crash or test error',
+} as const;
+
+export type FindingKind = keyof typeof FINDINGS;
+
+export interface Finding {
+  readonly kind: FindingKind;
+  /** The index of the step. */
+  readonly step: number;
+  readonly what: string;
+}
+
+/** One line of a file of results. */
+export interface SequenceResult {
+  readonly build: string;
+  readonly sequence: Sequence;
+  /** The options that repeat it, besides the seed. */
+  readonly options: readonly string[];
+  /** How each step ended. */
+  readonly outcomes: readonly ('done' | 'refused' | 'skipped')[];
+  readonly findings: readonly Finding[];
+  readonly backups: number;
+  readonly seconds: number;
+}
+
+/** These can be right, so only a comparison with another build judges them. */
+const TOLERATED: readonly FindingKind[] = ['excusedLoss', 'refusal', 'notWhole'];
+
+export const faultsOf = (findings: readonly Finding[]): Finding[] =>
+  findings.filter(({ kind }) => !TOLERATED.includes(kind));
+
+export const describeFinding = ({ kind, step, what }: Finding): string =>
+  `${FINDINGS[kind]}, step ${step}: ${what}`;

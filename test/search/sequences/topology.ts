@@ -1,0 +1,178 @@
+import { nextPorts } from '../../lab/port-blocks';
+import { uniqueName } from '../../lab/run-record';
+import { type Connections, waitFor } from './connections';
+import type { Programs } from './programs';
+import type { Setup } from './sequence';
+
+/** Nobody is elected until a sequence says so, even on a busy machine. ms */
+const PATIENT_MS = 60_000;
+
+/** A sentinel also waits this long before it corrects a replica that follows an old master. ms */
+const FAILOVER_TIMEOUT_MS = 4000;
+
+const CREATED_MS = 60_000;
+
+/** A cluster would otherwise never elect a replica that has started after its master stopped. */
+const ANY_REPLICA = 'cluster-replica-validity-factor 0';
+
+const PERSISTENCE = { aof: ['--save', '', '--appendonly', 'yes'], rdb: [], none: ['--save', ''] };
+
+const asOptions = (directives: readonly string[]): string[] =>
+  directives.flatMap((directive) => `--${directive}`.split(' '));
+
+/** Creates and removes the containers of a sequence. Only one shard is used; the other masters of a cluster just vote. */
+export class Topology {
+  readonly name = uniqueName('t-seq');
+  readonly #block = nextPorts();
+  /** Of the shard's nodes, by their numbers. */
+  ports: readonly number[] = [];
+  /** Of the sentinel, or of the cluster's other nodes. */
+  voters: readonly number[] = [];
+  /** What removes the things that were created so far, in the order of their creation. */
+  readonly #removals: (() => Promise<unknown>)[] = [];
+
+  constructor(
+    readonly setup: Setup,
+    private readonly programs: Programs,
+    private readonly connections: Connections,
+  ) {}
+
+  /** What names it on the command line. */
+  get argument(): string {
+    if (this.setup.origin === 'ours') return this.name;
+    return [...this.ports, ...this.voters].map((port) => this.container(port)).join();
+  }
+
+  /** A port of its own that no node uses. */
+  get sparePort(): number {
+    return this.#block.firstPort + 15;
+  }
+
+  container(port: number): string {
+    return `${this.name}-${port === this.#block.firstSentinelPort ? 'sentinel-1' : port}`;
+  }
+
+  portOf(node: number): number {
+    const port = this.ports[node];
+    if (port === undefined) throw new Error(`there is no node ${node}`);
+    return port;
+  }
+
+  async create(): Promise<void> {
+    if (this.setup.shape === 'sentinel') this.voters = [this.#block.firstSentinelPort];
+    await (this.setup.origin === 'ours' ? this.#createOurs() : this.#createByHand());
+  }
+
+  async remove(): Promise<void> {
+    for (const remove of this.#removals.toReversed()) await remove();
+  }
+
+  async #createOurs(): Promise<void> {
+    const { shape, image, persistence, logging } = this.setup;
+    const { firstPort, firstSentinelPort } = this.#block;
+    const ofShape = {
+      replication: [],
+      sentinel: [
+        ...['sentinels=1', 'quorum=1', `firstSentinelPort=${firstSentinelPort}`],
+        ...[`downAfterMs=${PATIENT_MS}`, `failoverTimeoutMs=${FAILOVER_TIMEOUT_MS}`],
+      ],
+      cluster: [`nodeTimeoutMs=${PATIENT_MS}`],
+    }[shape];
+    const directives = [...(shape === 'cluster' ? [ANY_REPLICA] : []), ...(logging ? [logging] : [])];
+    const fields = [...ofShape, `persistence=${persistence[0]}`, `extraConfig=${JSON.stringify(directives)}`];
+    await this.programs.succeed(
+      ...['up', this.name, '--shape', shape, '--image', image, '--port', `${firstPort}`],
+      ...['--replicas', `${persistence.length - 1}`, ...fields.flatMap((field) => ['--set', field])],
+    );
+    this.#removals.push(() => this.programs.succeed('down', this.name));
+    const replication = String(await this.connections.send(firstPort, 'INFO', 'replication'));
+    const replicas = [...replication.matchAll(/,port=(\d+)/g)].map(([, port]) => Number(port));
+    this.ports = [firstPort, ...replicas.sort()];
+    if (shape !== 'cluster') return;
+    const all = Array.from({ length: 3 * persistence.length }, (_, i) => firstPort + i);
+    this.voters = all.filter((port) => !this.ports.includes(port));
+  }
+
+  async #createByHand(): Promise<void> {
+    const { shape, persistence, logging } = this.setup;
+    const { firstPort, firstSentinelPort } = this.#block;
+    this.ports = persistence.map((_, i) => firstPort + i);
+    if (shape === 'cluster') this.voters = [firstPort + 3, firstPort + 4];
+    const subnet = await this.#createNetwork();
+    const all = [...this.ports, ...this.voters];
+    const ip = (port: number): string => subnet.replace(/\d+\/\d+$/, String(10 + all.indexOf(port)));
+    const inCluster = [
+      ...['cluster-enabled yes', `cluster-node-timeout ${PATIENT_MS}`],
+      ...['cluster-allow-replica-migration no', ANY_REPLICA],
+    ];
+    for (const [i, port] of (shape === 'cluster' ? all : this.ports).entries()) {
+      const role = shape === 'cluster' ? inCluster : i > 0 ? [`replicaof ${ip(firstPort)} ${firstPort}`] : [];
+      const directives = [
+        `port ${port}`,
+        'repl-diskless-sync-delay 0',
+        ...role,
+        ...(logging ? [logging] : []),
+      ];
+      const options = [...asOptions(directives), ...PERSISTENCE[persistence[i] ?? 'aof']];
+      await this.#run(port, ip(port), ['redis-server', ...options]);
+    }
+    if (shape === 'cluster') await this.#formCluster(ip);
+    for (const port of this.ports.slice(1)) await this.#expect(port, ['INFO'], /master_link_status:up/);
+    if (shape !== 'sentinel') return;
+    const file = [
+      `port ${firstSentinelPort}`,
+      `sentinel monitor ${this.name} ${ip(firstPort)} ${firstPort} 1`,
+      `sentinel down-after-milliseconds ${this.name} ${PATIENT_MS}`,
+      `sentinel failover-timeout ${this.name} ${FAILOVER_TIMEOUT_MS}`,
+    ].join('\\n');
+    // The file is written once, so that the sentinel remembers the master when it restarts.
+    const script = `[ -e s.conf ] || printf '${file}\\n' > s.conf; exec redis-server s.conf --sentinel`;
+    await this.#run(firstSentinelPort, ip(firstSentinelPort), ['sh', '-c', script]);
+    await this.#expect(firstSentinelPort, ['INFO'], new RegExp(`slaves=${persistence.length - 1}`));
+  }
+
+  /** Only a network with a subnet of its own allows fixed addresses. @returns that subnet */
+  async #createNetwork(): Promise<string> {
+    const network = (...args: string[]) => this.programs.docker('network', ...args, this.name);
+    await network('create');
+    const subnet = await network('inspect', '-f', '{{(index .IPAM.Config 0).Subnet}}');
+    await network('rm');
+    await network('create', '--subnet', subnet);
+    this.#removals.push(() => network('rm'));
+    return subnet;
+  }
+
+  async #run(port: number, ip: string, command: readonly string[]): Promise<void> {
+    const name = this.container(port);
+    const place = ['--name', name, '--net', this.name, '--ip', ip, '-p', `127.0.0.1:${port}:${port}`];
+    await this.programs.docker('run', '-d', ...place, this.setup.image, ...command);
+    this.#removals.push(() => this.programs.docker('rm', '-fv', name));
+    await this.#expect(port, ['PING'], /PONG/);
+  }
+
+  async #formCluster(ip: (port: number) => string): Promise<void> {
+    const all = [...this.ports, ...this.voters];
+    for (const [i, port] of [this.portOf(0), ...this.voters].entries())
+      await this.connections.sendAll(port, [
+        ['CLUSTER', 'ADDSLOTSRANGE', i * 5462, Math.min(16_383, i * 5462 + 5461)],
+        ['CLUSTER', 'SET-CONFIG-EPOCH', i + 1],
+      ]);
+    // Gossip would take many seconds with so long a timeout.
+    for (const port of all)
+      await this.connections.sendAll(
+        port,
+        all.filter((other) => other !== port).map((other) => ['CLUSTER', 'MEET', ip(other), other]),
+      );
+    const id = String(await this.connections.send(this.portOf(0), 'CLUSTER', 'MYID'));
+    for (const port of this.ports.slice(1)) await this.#expect(port, ['CLUSTER', 'REPLICATE', id], /OK/);
+    const everyReplica = new RegExp(`(slave ${id}.*){${this.ports.length - 1}}`, 's');
+    for (const port of all) await this.#expect(port, ['CLUSTER', 'NODES'], everyReplica);
+  }
+
+  async #expect(port: number, command: readonly [string, ...string[]], reply: RegExp): Promise<void> {
+    const missing = await waitFor(CREATED_MS, async () =>
+      reply.test(String(await this.connections.send(port, ...command))) ? undefined : `no ${reply}`,
+    );
+    if (missing) throw new Error(`${command.join(' ')} on ${port}: ${missing}`);
+  }
+}

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { cacheDir } from './paths';
 
 /** Ports for each topology, with room for nodes that are added later. */
-const SIZE = 20;
+export const SIZE = 20;
 
 /**
  * A cluster's bus ports, 10,000 higher, must stay below the kernel's ephemeral range: on the built-in engine, a connection
  * could otherwise occupy one.
  */
-const BLOCKS = 130;
+export const BLOCKS = 130;
 
 /**
  * Ports that no other test process has been given recently. Looking for free ones is not enough: two topologies that are

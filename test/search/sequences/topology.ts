@@ -1,4 +1,4 @@
-import { nextPorts } from '../../lab/port-blocks';
+import { BLOCKS, nextPorts, SIZE } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';
 import { type Connections, waitFor } from './connections';
 import type { Programs } from './programs';
@@ -133,12 +133,14 @@ export class Topology {
 
   /** Only a network with a subnet of its own allows fixed addresses. @returns that subnet */
   async #createNetwork(): Promise<string> {
-    const network = (...args: string[]) => this.programs.docker('network', ...args, this.name);
-    await network('create');
-    const subnet = await network('inspect', '-f', '{{(index .IPAM.Config 0).Subnet}}');
-    await network('rm');
-    await network('create', '--subnet', subnet);
-    this.#removals.push(() => network('rm'));
+    const network = (...args: string[]) => this.programs.docker('network', ...args);
+    // Like the block of ports, this number is shared with no other topology.
+    const number = (this.#block.firstPort / SIZE) % BLOCKS;
+    const usual = await network('inspect', '-f', '{{(index .IPAM.Config 0).Subnet}}', 'bridge');
+    // The built-in engine has only loopback addresses.
+    const subnet = usual.startsWith('127.') ? `127.${100 + number}.0.0/16` : `10.213.${number}.0/24`;
+    await network('create', '--subnet', subnet, this.name);
+    this.#removals.push(() => network('rm', this.name));
     return subnet;
   }
 

@@ -35,7 +35,7 @@ export function countFindings(builds: readonly (readonly SequenceResult[])[]): s
 
 /** Its steps, what is wrong with it, and the command that repeats it. */
 export function describeResult(result: SequenceResult, complaints: readonly string[]): string {
-  const { sequence, outcomes, options, build } = result;
+  const { sequence, outcomes, again, build } = result;
   const steps = sequence.steps.map(
     (step, i) =>
       `${i}: ${describeStep(step)}${outcomes[i] === 'done' ? '' : ` (${outcomes[i] ?? 'not reached'})`}`,
@@ -44,7 +44,7 @@ export function describeResult(result: SequenceResult, complaints: readonly stri
     `sequence ${sequence.seed} on ${build}: ${describeSetup(sequence.setup)}`,
     steps.join('; '),
     ...complaints,
-    `Again: ${['npm run search -- --sequences', ...options, '--seeds', sequence.seed].join(' ')}`,
+    `Again: ${again}`,
   ].join('\n  ');
 }
 

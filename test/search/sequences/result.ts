@@ -27,8 +27,8 @@ export interface Finding {
 export interface SequenceResult {
   readonly build: string;
   readonly sequence: Sequence;
-  /** The options that repeat it, besides the seed. */
-  readonly options: readonly string[];
+  /** The command that repeats it. */
+  readonly again: string;
   /** How each step ended. */
   readonly outcomes: readonly ('done' | 'refused' | 'skipped')[];
   readonly findings: readonly Finding[];

@@ -41,11 +41,14 @@ export class SequenceRounds {
     const { course, logs, ...ran } = await runSequence(sequence, new Programs(socket), hear);
     // Ctrl-C stops the engines, and what then fails says nothing about the build.
     if (this.ending.aborted) return true;
-    const options = [
-      ...['--build', build, ...(docker ? ['--docker'] : [])],
-      ...(images.join() === SEQUENCE_IMAGES.join() ? [] : ['--images', images.join()]),
-    ];
-    const result = { build, sequence, options, ...ran, seconds: Math.round((Date.now() - began) / 1000) };
+    const program = process.env.LAB_COMMAND_LINE;
+    const again = [
+      ...(program ? [`LAB_COMMAND_LINE=${program}`] : []),
+      `npm run search -- --sequences --build ${build} --seeds ${seed}`,
+      ...(docker ? ['--docker'] : []),
+      ...(images.join() === SEQUENCE_IMAGES.join() ? [] : [`--images ${images.join()}`]),
+    ].join(' ');
+    const result = { build, sequence, again, ...ran, seconds: Math.round((Date.now() - began) / 1000) };
     this.#results.push(result);
     const log = join(FOLDER, build, `${seed}.log`);
     mkdirSync(join(FOLDER, build), { recursive: true });

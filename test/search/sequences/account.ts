@@ -20,7 +20,7 @@ interface Cause {
 interface Loss extends Cause {
   readonly expected: Data;
   readonly found: Data;
-  /** An excused loss came first, and may have left two copies of which only one can go on. */
+  /** Docker has made an outdated node the master, so there may be two copies of which only one can go on. */
   readonly mayBeForced: boolean;
 }
 
@@ -87,7 +87,7 @@ export class Account {
       if (excuse) return { kind: 'excusedLoss', step, what: `${kept}; ${excuse}` };
       if (!backup) return { kind: 'silentLoss', step, what };
       if (mayBeForced)
-        return { kind: 'excusedLoss', step, what: `${kept}; two copies had writes of their own` };
+        return { kind: 'excusedLoss', step, what: `${kept}; Docker had started an outdated master` };
       return { kind: 'backedUpLoss', step, what: kept };
     };
     const needless = backups
@@ -152,7 +152,7 @@ export class Account {
       const isPromotedByUs = step.by === 'us' && step.command === 'failover';
       const excuse = this.#gone?.excuse ?? (isPromotedByUs ? undefined : unguarded);
       this.#outdated = { step: this.#step, excuse };
-      const what = `node ${serving.node} serves with ${describeLoss(this.#version.data, serving.data)}`;
+      const what = `node ${serving.node} serves outdated data: ${describeLoss(this.#version.data, serving.data)}`;
       if (!excuse) this.#findings.push({ kind: 'outdatedMaster', step: this.#step, what });
     }
   }
@@ -188,7 +188,8 @@ export class Account {
   #rebase(found: Data): void {
     if (this.#isCurrent(found)) return;
     const cause = this.#gone ?? this.#outdated ?? { step: this.#step, excuse: undefined };
-    this.#losses.push({ ...cause, expected: this.#version.data, found, mayBeForced: this.#isForked });
+    const mayBeForced = this.#isForked || this.#outdated?.excuse !== undefined;
+    this.#losses.push({ ...cause, expected: this.#version.data, found, mayBeForced });
     this.#isForked ||= cause.excuse !== undefined;
     this.#version = this.#versions.findLast(({ data }) => areEqual(data, found)) ?? { data: found };
     this.#gone = undefined;

@@ -82,8 +82,8 @@ export async function withFaultAt(
   listenToReplies();
   const steps: string[] = [];
   let caused: Promise<unknown> | undefined;
-  // Its failure is the test's, not the act's.
-  const cause = (): Promise<unknown> => (caused ??= fault().catch((error: unknown) => error));
+  // Its failure is the test's, not the act's, and the replies to its own commands are not held back.
+  const cause = (): Promise<unknown> => (caused ??= onReply.exit(fault).catch((error: unknown) => error));
   const operation: OperationContext = {
     signal: new AbortController().signal,
     step(what) {

@@ -43,7 +43,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['temporary|run-guard|library', 'cli/run cli/reuse cli/library'],
   ['scaling', 'scaling/ data-safety/standing-still', 'size'],
   [
-    'take-down|newest-copy|holds|resume-sentinels|sentinel-pauses?',
+    'take-down|newest-copy|holds|copies|left-behind|resume-sentinels|sentinel-pauses?',
     'newest-copy/ data-safety/ repair/recreate repair/set-aside restart/ update/stored',
     'node-states whole-topology',
   ],

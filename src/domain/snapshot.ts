@@ -107,6 +107,8 @@ export interface FormerHistory {
   readonly id: string;
   /** The first offset that no longer belongs to it, in bytes. */
   readonly until: number;
+  /** It may have accepted writes since, which its offset does not count, because it has no backlog. */
+  readonly hasUncountedWrites?: true;
 }
 
 /** Progress of a full sync, as reported by the replica. */

@@ -9,6 +9,7 @@ import { startServer } from '../docker/containers/start-server';
 import type { Engine } from '../docker/engine';
 import { ignoreNotFound } from '../docker/engine-errors';
 import { assertHolder, stopIdleHolder } from '../docker/networks/shared-network';
+import { forgetStopNotes } from '../docker/records/stop-notes';
 import { forgetMembers, rememberMembers } from '../docker/records/stopped-topologies';
 import { refuseLoss } from '../domain/loss';
 import { LockLost, NEVER, type OperationContext } from '../domain/operation-context';
@@ -16,12 +17,13 @@ import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { sharesNetwork } from '../domain/spec';
 import { detectionMs } from '../domain/take-down/succession';
 import { joinTexts, type Text, text } from '../domain/text';
-import { containerOf, hasContainer, isUp, observedRole } from '../domain/topology';
+import { containerOf, dataNodes, hasContainer, isUp, observedRole } from '../domain/topology';
 import { userAction } from '../domain/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../monitor/roles';
+import { withNeighbors } from './copies/find-shards';
+import { withStopNote } from './copies/note-stop';
 import { releaseAfterFailure, releaseHolds } from './holds/release-holds';
 import { beforeRestart, beforeStop, lossByStopping } from './newest-copy/before-stop';
-import { withNeighbors } from './newest-copy/find-shards';
 import type { StartOptions } from './newest-copy/plan-starts';
 import { rebuildTopology } from './rebuild/rebuild-topology';
 import type { Remark } from './remark';
@@ -95,8 +97,15 @@ export async function startNodes(
     await each(monitor, ids, own, (name) => text('Starting {0}', name), startServer);
   };
   const remarks = await bringBack(monitor, stopped, operation, start, options);
-  if (topologiesOf(monitor, stopped).some(({ origin }) => origin === 'discovered'))
-    await forgetMembers(await monitor.connect());
+  const discovered = topologiesOf(monitor, stopped).filter(({ origin }) => origin === 'discovered');
+  if (discovered.length === 0) return remarks;
+  await forgetMembers(await monitor.connect());
+  // Nothing of ours is left among the user's volumes once all data nodes run.
+  const running = discovered.map(dataNodes).flatMap((nodes) => (nodes.every(isUp) ? nodes : []));
+  await forgetStopNotes(
+    await monitor.connect(),
+    running.map(({ id }) => id),
+  );
   return remarks;
 }
 
@@ -339,7 +348,21 @@ export const unpauseNodes = (
   );
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
-export const killNodes = onEach(
-  (name) => text('Killing {0}', name),
-  (engine, id, signal) => killContainer(engine, id, 'SIGKILL', signal),
-);
+export const killNodes = (
+  monitor: NodeControl,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+): Promise<readonly Remark[]> =>
+  each(
+    monitor,
+    nodeIds,
+    operation,
+    (name) => text('Killing {0}', name),
+    (engine, id, signal) => {
+      const kill = () => killContainer(engine, id, 'SIGKILL', signal);
+      const server = nodeIds
+        .map((one) => monitor.store.findNode(one))
+        .find((one) => one?.node.container?.id === id);
+      return server ? withStopNote(monitor, server, 'kill', kill) : kill();
+    },
+  );

@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
-import { stoppedAs } from '../../operations/newest-copy/read-member';
+import { stoppedAs } from '../../operations/copies/read-member';
 import type { Application } from '../application';
 import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';

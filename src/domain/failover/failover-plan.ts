@@ -1,5 +1,5 @@
 import type { Check } from '../checks';
-import type { Overwrite } from '../histories';
+import type { Overwrite } from '../copies/compare-replies';
 import { atLeast } from '../images/server-version';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';

@@ -1,10 +1,16 @@
 import { hasLostEveryone } from '../answers/peer-reports';
 import { isStopped } from '../capabilities';
+import {
+  areComparable,
+  backupNotice,
+  hasAllWritesOf,
+  shareHistory,
+  wasLinkedLater,
+} from '../copies/compare-replies';
 import { vitalMachines } from '../create/placement';
 import { formatBytes } from '../format';
 import { fullSyncOf } from '../health/full-sync';
 import { monitoredName, sentinelViews } from '../health/node-health';
-import { areComparable, backupNotice, hasAllWritesOf, shareHistory, wasLinkedLater } from '../histories';
 import { majorityOf } from '../sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';

@@ -1,4 +1,4 @@
-import { shareHistory } from '../histories';
+import { shareHistory } from '../copies/compare-replies';
 import type { Doubt } from '../snapshot';
 import { inOneProject, shareNetwork } from './compose';
 import type { Group } from './group-servers';

@@ -1,5 +1,5 @@
 import { isAddress, isLocalhost } from '../addresses/addresses';
-import { shareHistory } from '../histories';
+import { shareHistory } from '../copies/compare-replies';
 import { getOrCreate } from '../util/cache';
 import { AddressResolver, hostToDial } from './address-resolver';
 import { areNeighbors, inOneProject } from './compose';

@@ -1,5 +1,5 @@
 import { isAddress, isLocalhost, isPublic } from '../addresses/addresses';
-import { shareHistory } from '../histories';
+import { shareHistory } from '../copies/compare-replies';
 import { countSlots, SLOT_COUNT, uniteSlots } from '../slot-ranges';
 import { hasAddress, hostnamesOf, isHostAlias } from './address-resolver';
 import {

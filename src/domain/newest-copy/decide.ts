@@ -6,7 +6,7 @@ import type { Shard } from './shard';
 
 /**
  * Decides how nodes of a shard are stopped, started or restarted, by one rule: the last newest copy of the data is neither
- * dropped nor overwritten by an older one. A copy that cannot be compared is backed up first.
+ * dropped nor overwritten by an older one. Without a proof, a copy is backed up before it goes.
  *
  * If it returns a question, add the answer to the shard, and call it again. test/fixtures/shard-model checks it in every
  * state of a small shard.

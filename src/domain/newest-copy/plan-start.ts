@@ -1,10 +1,19 @@
 import { chainOf, rootOf } from './chains';
-import { type CopyOrder, changedLater } from './copy-order';
+import type { CopyOrder } from './copy-order';
 import type { Loss, Plan, Start, Step } from './decision';
-import { electsReplicas, isServing, type Member, mayHaveKeys, type Shard } from './shard';
+import { electsReplicas, isServing, type Member, type Shard } from './shard';
 
 export const planStart = (shard: Shard, action: Start, order: CopyOrder): Plan =>
   new StartPlanner(shard, action, order).plan();
+
+interface Roles {
+  readonly master: Member;
+  /** The one that would be master if we did nothing. */
+  readonly expected: Member;
+  /** The others that would start as masters, and those of them that become replicas. */
+  readonly rivals: readonly Member[];
+  readonly demoted: readonly Member[];
+}
 
 class StartPlanner {
   readonly #steps: Step[] = [];
@@ -45,7 +54,7 @@ class StartPlanner {
   /** Hand-made servers can be listed together although neither has ever been a replica. */
   #areRelated(a: Member, b: Member): boolean {
     const hasReplicated = ({ follows, copy }: Member): boolean =>
-      follows !== undefined || copy.details?.history?.sync !== undefined || copy.reaches.length > 1;
+      follows !== undefined || copy.hints?.hasReplicated === true || copy.hasFormerStream === true;
     return this.shard.savesRoles || this.shard.named !== undefined || hasReplicated(a) || hasReplicated(b);
   }
 
@@ -66,43 +75,65 @@ class StartPlanner {
     return byRecency.find((one) => this.#starts(one) && one.follows === undefined);
   }
 
+  /** A master runs already, or starts now. */
   #withMaster(expected: Member): void {
-    const { shard, action } = this;
-    const isSettled = isServing(expected);
-    const master = isSettled ? expected : this.#newest(expected);
-    if (!isSettled) this.#checkAbsent(master, expected);
+    const master = isServing(expected) ? expected : this.#newest(expected);
+    if (!isServing(expected)) this.#checkAbsent(master, expected);
+    const rivals = this.#starting.filter((one) => one !== master && one.follows === undefined);
+    const demoted = rivals.filter((one) => one === expected || this.#shouldFollow(one, master));
+    const roles = { master, expected, rivals, demoted };
+    // The first half of a restart has seen to the other nodes, while clients could still write.
+    const isBack = this.action.comesBack && master === expected && master.copy.kind === 'whole';
+    if (!(isBack && this.#starts(master))) this.#protectFollowers(roles);
+    this.#makeMaster(roles);
+    this.#makeReplicas(roles);
+  }
 
-    const others = this.#starting.filter((one) => one !== master && one.follows === undefined);
-    const demoted = others.filter((one) => one === expected || this.#shouldFollow(one, master));
+  /** Say a replica starts beside its master. It copies that master, and so do its own replicas. */
+  #protectFollowers({ master, expected, demoted }: Roles): void {
     for (const one of this.#up.filter((other) => other !== master)) {
       const chain = chainOf(one, this.#up);
       const root = rootOf(one, this.#up);
-      const isRedirected = electsReplicas(shard) || (master !== expected && one.state === 'running');
+      const isRedirected = electsReplicas(this.shard) || (master !== expected && one.state === 'running');
       const joins = isRedirected || chain.some((link) => link === master || demoted.includes(link));
       const source = joins ? master : root;
       const isAffected =
-        !isSettled || chain.some((link) => this.#starts(link)) || (action.startsVoters && root !== master);
+        !isServing(expected) ||
+        chain.some((link) => this.#starts(link)) ||
+        (this.action.startsVoters && root !== master);
       if (source && source !== one && isAffected) this.#protect(one, source, master);
     }
+  }
 
+  /** Say the master was killed with an old snapshot. Its best replica starts first, and is promoted before any other is elected. */
+  #makeMaster({ master, expected, demoted }: Roles): void {
+    const { shard, order } = this;
+    if (master !== expected && electsReplicas(shard) && this.#starts(master))
+      for (const { id } of this.#running.filter((one) => !isServing(one) && order.isAhead(master, one)))
+        this.#steps.push({ kind: 'hold', node: id });
     const changesRoles = master !== expected || master.follows !== undefined || demoted.length > 0;
     const couldLoseRace = shard.isWatched && this.#starting.length > 1;
-    if (master !== expected && electsReplicas(shard) && this.#starts(master))
-      for (const one of this.#running.filter(
-        (other) => !isServing(other) && this.order.isNewer(master, other),
-      ))
-        this.#steps.push({ kind: 'hold', node: one.id });
     if (this.#starts(master) && (changesRoles || couldLoseRace))
       this.#steps.push({ kind: 'startFirst', node: master.id });
     if (master !== expected) this.#steps.push({ kind: 'promote', node: master.id, other: expected.id });
     else if (master.follows !== undefined) this.#steps.push({ kind: 'keepMaster', node: master.id });
-    for (const one of others) {
+  }
+
+  /** Say a node was stopped during a failover. It would start as a second master, or as a replica of the old one. */
+  #makeReplicas({ master, expected, rivals, demoted }: Roles): void {
+    const { shard } = this;
+    for (const one of rivals) {
       // Cluster nodes learn their roles from each other.
       if (demoted.includes(one) && shard.shape !== 'cluster')
         this.#steps.push({ kind: 'follow', node: one.id, other: master.id });
       else if (!electsReplicas(shard))
         this.#steps.push({ kind: 'secondMaster', node: one.id, other: master.id });
     }
+    // No sentinel finds the replica of a replica.
+    if (shard.shape === 'sentinel' && shard.savesRoles && master === expected)
+      for (const { id, follows = master.id } of this.#starting)
+        if (id !== master.id && follows !== master.id)
+          this.#steps.push({ kind: 'follow', node: id, other: master.id });
     // Nothing would tell the clients of a hand-made pair about another master.
     const isPair = this.#up.length === 2 && !electsReplicas(shard) && !shard.savesRoles;
     if (isPair && demoted.includes(expected) && this.#starts(master))
@@ -111,25 +142,12 @@ class StartPlanner {
 
   /** The node that has the most, among those that can become master before anything overwrites them. */
   #newest(expected: Member): Member {
-    const { order } = this;
     let best = expected;
-    for (const one of this.#up) {
-      const isFree = (rootOf(one, this.#running) ?? one) === one || one.state === 'running';
-      if (
-        !isFree ||
-        !this.#areRelated(one, expected) ||
-        one.isGivenUp ||
-        !mayHaveKeys(one) ||
-        order.descends(best, one)
-      )
-        continue;
-      // Comparing keys takes long, and an outdated file is rarely the better choice.
-      const beatsStale =
-        best.copy.kind === 'stale' &&
-        (order.descends(one, best) ||
-          (one.copy.kind !== 'stale' && !changedLater(best, one) && !order.covers(best, one)));
-      const isLikelier = best !== expected && changedLater(one, best) && !order.covers(best, one);
-      if (beatsStale || isLikelier || order.isNewer(one, best)) best = one;
+    // Twice, because an emptied node is no better than a blank one, but may be ahead of a third.
+    for (const one of [...this.#up, ...this.#up]) {
+      const isCandidate = !one.isGivenUp && this.#areRelated(one, expected);
+      const isFree = one.state === 'running' || (rootOf(one, this.#running) ?? one) === one;
+      if (isCandidate && isFree && this.order.isAhead(one, best)) best = one;
     }
     return best;
   }
@@ -141,9 +159,11 @@ class StartPlanner {
     if (silent && master.copy.kind === 'stale' && this.#running.every(({ copy }) => copy.content === 'blank'))
       this.#losses.push({ kind: 'unasked', node: silent.id, other: expected.id });
     if (comesBack) return;
-    for (const { id } of this.#resting.filter(
-      (one) => this.#areRelated(one, expected) && this.order.isNewer(one, master),
-    )) {
+    const { order } = this;
+    // If that is only a hint, and the master has all of its keys, the backup at its own start will do.
+    const isMissed = (one: Member): boolean =>
+      order.isAhead(one, master) && (order.descends(one, master) || !order.hasKeysOf(master, one));
+    for (const { id } of this.#resting.filter((one) => this.#areRelated(one, expected) && isMissed(one))) {
       if (acceptsLoss) this.#steps.push({ kind: 'giveUp', node: id });
       else this.#losses.push({ kind: 'leftOut', node: id, other: expected.id });
     }
@@ -157,35 +177,45 @@ class StartPlanner {
     // The user has set it up as a master, and it endangers no replica.
     const isLeftAlone =
       !one.hasConfigFile &&
-      one.masterUntil !== undefined &&
+      (one.masterUntil !== undefined || !one.copy.hints?.hasReplicated) &&
       isServing(master) &&
       this.#up.every(({ follows }) => follows !== one.id);
     if (isLeftAlone) return false;
     // Without sentinels, nobody would discard the data of an old master, so that is left to the user.
-    return (
-      (isOutdated || one.masterUntil === undefined) &&
-      this.#areRelated(one, master) &&
-      this.order.covers(master, one)
-    );
+    if (!(isOutdated || one.masterUntil === undefined) || !this.#areRelated(one, master)) return false;
+    const { order } = this;
+    return order.covers(master, one) || (order.isAhead(master, one) && order.hasKeysOf(master, one));
   }
 
   /** A node is going to copy the data of `source`. */
   #protect(one: Member, source: Member, master = source): void {
     const { order, action } = this;
-    if (action.acceptsLoss || one.isGivenUp || order.covers(source, one) || order.covers(master, one)) return;
+    if (action.acceptsLoss || one.isGivenUp || order.succeedsKilled(source, one)) return;
+    if (order.covers(source, one) || order.covers(master, one)) return;
     // Its successor has been elected, and its clients have moved on.
     const hasFailedOver =
       one.exit === 'crash' && one.masterUntil !== undefined && source.id === this.shard.named;
-    if (!action.comesBack && !hasFailedOver && order.isNewer(one, source))
+    if (!action.comesBack && !hasFailedOver && order.isAhead(one, source))
       this.#losses.push({ kind: 'overwritten', node: one.id, other: source.id });
     else this.#backUp(one, source);
   }
 
   #backUp(one: Member, source: Member): void {
-    const { order } = this;
-    if (order.hasKeysOf(source, one) || this.#backedUp.some((other) => order.covers(other, one))) return;
+    if (this.#backedUp.some((other) => this.order.covers(other, one))) return;
     this.#backedUp.push(one);
     this.#steps.push({ kind: 'backUp', node: one.id, other: source.id });
+  }
+
+  /**
+   * Whether a replica must not be elected while another node has its present data. Say the replica was stopped, clients
+   * went on, and the master was stopped: even if nothing shows which has more, the replica waits for that master.
+   */
+  #waitsFor(replica: Member, other: Member): boolean {
+    const { order, shard } = this;
+    if (order.succeedsKilled(replica, other)) return false;
+    const isLastMaster = other.id === shard.named && other.masterUntil !== undefined;
+    if (!isLastMaster || other.copy.kind === 'stale') return order.isAhead(other, replica);
+    return !order.covers(replica, other) && !order.isAhead(replica, other);
   }
 
   /** The master stays down, so sentinels or a cluster will elect any replica that is not held back. */
@@ -208,17 +238,19 @@ class StartPlanner {
     const rivals = action.acceptsLoss ? this.#up : [...this.#up, ...this.#resting];
     const lacksData = (one: Member): boolean =>
       (one.isUnfit === true && !action.acceptsLoss) ||
-      rivals.some((other) => meet(one, other) && !other.isGivenUp && order.isNewer(other, one));
+      rivals.some((other) => meet(one, other) && !other.isGivenUp && this.#waitsFor(one, other));
     const held = replicas.filter(lacksData);
     const candidates = replicas.filter((one) => !held.includes(one) && one.state !== 'silent');
     if (action.acceptsLoss) {
       for (const one of this.#resting.filter((other) =>
-        candidates.some((candidate) => order.isNewer(other, candidate)),
+        candidates.some((candidate) => this.#waitsFor(candidate, other)),
       ))
         this.#steps.push({ kind: 'giveUp', node: one.id });
     } else {
       for (const one of this.#up.filter(({ isGivenUp }) => !isGivenUp)) {
-        const threats = candidates.filter((other) => meet(one, other) && !order.covers(other, one));
+        const threats = candidates.filter(
+          (other) => meet(one, other) && !order.succeedsKilled(other, one) && !order.covers(other, one),
+        );
         if (threats.length === 0 || this.#resting.some((other) => order.covers(other, one))) continue;
         for (const threat of threats) this.#backUp(one, threat);
       }

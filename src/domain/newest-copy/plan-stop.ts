@@ -1,7 +1,19 @@
-import { rootOf } from './chains';
-import type { CopyOrder } from './copy-order';
+import { chainOf, rootOf } from './chains';
+import { type CopyOrder, changedLater } from './copy-order';
 import type { Loss, Plan, Restart, Step, Stop } from './decision';
 import { electsReplicas, isServing, type Member, mayHaveKeys, type Shard } from './shard';
+
+/** The nodes of a shard, by what a stop does to them. */
+interface Stopping {
+  readonly shard: Shard;
+  readonly action: Stop;
+  readonly order: CopyOrder;
+  readonly stopping: readonly Member[];
+  /** Those whose data is still there afterwards, in memory or on disk. */
+  readonly kept: readonly Member[];
+  /** The running ones, also if they stop. */
+  readonly replicas: readonly Member[];
+}
 
 export function planStop(shard: Shard, action: Stop, order: CopyOrder): Plan {
   const stopping = shard.members.filter(({ id, state }) => action.nodes.includes(id) && state !== 'stopped');
@@ -11,90 +23,94 @@ export function planStop(shard: Shard, action: Stop, order: CopyOrder): Plan {
   // A replica keeps its data only until it reaches its master.
   const lasting = kept.filter((one) => !staying.includes(one) || (rootOf(one, staying) ?? one) === one);
   const { steps, losses } = drop(action.acceptsLoss ? [] : dropped, lasting, order);
-  return { steps: [...steps, ...guardElection(shard, action, stopping, kept, order)], losses };
+  const replicas = shard.members.filter((one) => one.state === 'running' && !isServing(one));
+  return { steps: [...steps, ...guardElection({ shard, action, order, stopping, kept, replicas })], losses };
 }
+
+const stepsFor = (kind: 'trust' | 'hold' | 'giveUp', members: readonly Member[]): Step[] =>
+  members.map(({ id }) => ({ kind, node: id }));
 
 /** What it takes to drop the memory of some nodes, while the copies of others are kept. */
 function drop(dropped: readonly Member[], kept: readonly Member[], order: CopyOrder): Plan {
   const steps: Step[] = [];
   const losses: Loss[] = [];
+  const running = kept.filter(({ state }) => state === 'running');
   // Running nodes are cheaper to compare than files.
-  const copies = [
-    ...kept.filter(({ state }) => state === 'running'),
-    ...kept.filter(({ state }) => state === 'stopped'),
-  ];
+  const copies = [...running, ...kept.filter(({ state }) => state === 'stopped')];
   for (const one of dropped.filter(mayHaveKeys)) {
-    const isKept =
-      one.state === 'silent'
-        ? copies.some((other) => other.state === 'running' && mayHaveKeys(other))
-        : copies.some((other) => order.descends(other, one)) ||
-          copies.some(
-            (other) =>
-              order.covers(other, one) || (order.hasKeysOf(other, one) && !order.descends(one, other)),
-          );
-    if (isKept) continue;
-    // A master that has copied nobody can only have changed by writes of its own.
-    const { history, changedAt } = one.copy.details ?? {};
-    const hasOwnWrites = isServing(one) && !history?.sync && changedAt === undefined;
-    const doubtful =
-      one.state === 'running' &&
-      !hasOwnWrites &&
-      copies.find((other) => !order.descends(one, other) && !order.hasKeysOf(one, other));
-    if (doubtful) steps.push({ kind: 'backUp', node: one.id, other: doubtful.id });
+    // A frozen node can be neither compared nor backed up, and must still be stoppable beside a working one.
+    if (one.state === 'silent') {
+      if (!running.some(mayHaveKeys)) losses.push({ kind: 'dropped', node: one.id });
+      continue;
+    }
+    if (copies.some((other) => order.descends(other, one))) continue;
+    if (copies.some((other) => order.covers(other, one))) continue;
+    const rival = copies.find((other) => !hasMore(one, other, order));
+    if (rival) steps.push({ kind: 'backUp', node: one.id, other: rival.id });
     else losses.push({ kind: 'dropped', node: one.id });
   }
   return { steps, losses };
 }
 
-/** Holds back the replicas that could be elected although a copy that is kept has more. */
-function guardElection(
-  shard: Shard,
-  action: Stop,
-  stopping: readonly Member[],
-  kept: readonly Member[],
-  order: CopyOrder,
-): Step[] {
+/** Whether a running node seems to have all that another has, and more. If that is unclear, a backup spares the user a question. */
+function hasMore(one: Member, other: Member, order: CopyOrder): boolean {
+  if (order.descends(one, other)) return true;
+  if (order.hasKeysOf(other, one) || changedLater(other, one)) return false;
+  // A master that has copied nobody can only have changed by writes of its own.
+  const hasCopied = one.copy.hints?.hasReplicated || one.copy.hasFormerStream;
+  const hasOwnWrites = isServing(one) && !hasCopied && one.copy.hints?.changedAt === Number.POSITIVE_INFINITY;
+  return hasOwnWrites || order.hasKeysOf(one, other);
+}
+
+function guardElection(stop: Stopping): Step[] {
+  const { shard, action, stopping, kept } = stop;
   const serving = shard.members.filter(isServing);
   const master =
     serving.find(({ id }) => id === shard.named) ?? serving.find((one) => stopping.includes(one));
-  if (master && (!stopping.includes(master) || (action.isPreview && kept.includes(master)))) return [];
-  const replicas = shard.members.filter((one) => one.state === 'running' && !isServing(one));
-  const complete = master ? replicas.filter((one) => order.covers(one, master)) : [];
-  const trusted = complete.map(({ id }): Step => ({ kind: 'trust', node: id }));
-  if (!electsReplicas(shard)) return trusted;
+  if (!master) return whenMasterIsDown(stop);
+  if (!stopping.includes(master) || (action.isPreview && kept.includes(master))) return [];
+  return whenMasterStops(stop, master);
+}
 
-  const isMasterKept =
-    master !== undefined && mayHaveKeys(master) && [master, ...complete].some((one) => kept.includes(one));
-  const rivals = master
-    ? [...(isMasterKept ? [master] : []), ...kept]
-    : kept.filter((one) => stopping.includes(one));
-  // Without logs, nothing may show where a replica's data came from, but its master is by far the most likely source.
-  const isPresumed = (one: Member): boolean =>
-    isMasterKept &&
-    (one.copy.content === 'unknown' || !one.copy.details?.history || !master.copy.details?.history);
+/** Say the master was killed, and now its best replica stops. The other one must not be elected in its place. */
+function whenMasterIsDown(stop: Stopping): Step[] {
+  const { shard, order, stopping, kept, replicas } = stop;
+  if (!electsReplicas(shard)) return [];
+  const rivals = kept.filter((one) => stopping.includes(one));
+  const behind = replicas.filter((one) => rivals.some((other) => order.isAhead(other, one)));
+  return holdOrGiveUp(stop, behind, false);
+}
+
+/** Say one replica has lost its link. Only the other, which is proven to have every write, may replace the master. */
+function whenMasterStops(stop: Stopping, master: Member): Step[] {
+  const { shard, action, order, stopping, kept, replicas } = stop;
+  const complete = replicas.filter((one) => {
+    // Comparing all keys takes long, and is of no use if this replica will not replace the master anyway.
+    const takesOver = electsReplicas(shard) && !action.comesBack && !stopping.includes(one);
+    return takesOver || !kept.includes(master) ? order.covers(one, master) : order.descends(one, master);
+  });
+  const trusted = stepsFor('trust', complete);
+  if (!electsReplicas(shard)) return trusted;
+  const isMasterKept = [master, ...complete].some((one) => kept.includes(one));
   const lacksData = (one: Member): boolean =>
-    one.isUnfit === true ||
-    (!complete.includes(one) && (isPresumed(one) || rivals.some((other) => order.isNewer(other, one))));
-  const behind = replicas.filter(lacksData);
-  const candidates = replicas.filter((one) => !behind.includes(one) && !stopping.includes(one));
-  const isForGood = !action.comesBack;
-  // Whoever accepts the loss wants the failover, also to a replica that comes back later.
-  if (action.acceptsLoss && isForGood && candidates.length === 0) {
-    const isAwaited =
-      master !== undefined &&
-      shard.isWatched &&
-      complete.length === 0 &&
-      kept.some(({ state }) => state !== 'running');
-    const isReplaced = isAwaited || behind.some((one) => !stopping.includes(one));
-    const givenUp = isReplaced ? stopping.filter((one) => kept.includes(one)) : [];
-    return [...givenUp.map(({ id }): Step => ({ kind: 'giveUp', node: id })), ...trusted];
-  }
-  const steps = [...behind.map(({ id }): Step => ({ kind: 'hold', node: id })), ...trusted];
-  // No file keeps the master's writes from a replica that could not be compared with it.
-  const isExposed = isMasterKept && !kept.includes(master) && isForGood && !action.acceptsLoss;
-  const doubtful =
-    isExposed && candidates.find((one) => !complete.includes(one) && !order.hasKeysOf(one, master));
-  return doubtful ? [{ kind: 'backUp', node: master.id, other: doubtful.id }, ...steps] : steps;
+    !complete.includes(one) && (isMasterKept || kept.some((other) => order.isAhead(other, one)));
+  const behind = replicas.filter((one) => one.isUnfit || lacksData(one));
+  const isAwaited = shard.isWatched && complete.length === 0 && kept.some(({ state }) => state !== 'running');
+  return [...holdOrGiveUp(stop, behind, isAwaited), ...trusted];
+}
+
+/**
+ * Say the only replica is behind, and the user stops the master with --accept-loss. That is a wish for the failover.
+ * @param isAwaited a replica that does not run may be elected when it returns
+ */
+function holdOrGiveUp(stop: Stopping, behind: readonly Member[], isAwaited: boolean): Step[] {
+  const { action, stopping, kept, replicas } = stop;
+  const staying = replicas.filter((one) => !stopping.includes(one));
+  const wantsFailover =
+    action.acceptsLoss && !action.comesBack && staying.every((one) => behind.includes(one));
+  if (!wantsFailover) return stepsFor('hold', behind);
+  const isReplaced = isAwaited || staying.length > 0;
+  return stepsFor('giveUp', isReplaced ? stopping.filter((one) => kept.includes(one)) : []);
 }
 
 /** What has to be settled before a node is stopped, since its start cannot be refused afterwards. */
@@ -105,9 +121,20 @@ export function planRestart(shard: Shard, { node, acceptsLoss }: Restart, order:
   const others = shard.members.filter((other) => other !== one && !other.isGivenUp);
   const running = others.filter(({ state }) => state === 'running');
   if (keepsData) {
+    if (acceptsLoss) return { steps: [], losses: [] };
     const source = follows === undefined ? undefined : rootOf({ ...one, follows }, running);
-    const isLost = source !== undefined && !acceptsLoss && order.isNewer(one, source);
-    return { steps: [], losses: isLost ? [{ kind: 'overwritten', node, other: source.id }] : [] };
+    if (source && order.isAhead(one, source))
+      return { steps: [], losses: [{ kind: 'overwritten', node, other: source.id }] };
+    // Its replicas may connect anew when it is back. Comparing them now keeps no client waiting.
+    const followers = running.filter(
+      (other) => electsReplicas(shard) || chainOf(other, [one, ...running]).includes(one),
+    );
+    const mayLead = !running.some(isServing) && (follows === undefined || shard.named === node);
+    const isMaster = isServing(one) || mayLead;
+    const doubtful = isMaster
+      ? followers.filter((other) => !other.isCatchingUp && !order.covers(one, other))
+      : [];
+    return { steps: doubtful.map(({ id }) => ({ kind: 'backUp', node: id, other: node })), losses: [] };
   }
   // A failover needs every replica. Without one, the start promotes the replica that has the most.
   const canFailOver =

@@ -1,32 +1,7 @@
 /** What can be observed of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
 
+import type { Copy, Position } from '../copies/copy';
 import type { Shape } from '../spec';
-import type { Position } from '../take-down/master-data';
-import type { DataHistory } from './data-history';
-
-/** The data of a node: in its memory while it runs, and otherwise what it would load from disk. */
-export interface Copy {
-  /**
-   * `whole`: all that the server has, or had when it exited. `cutShort`: the append-only file of a killed server, which
-   * may lack its last writes. `stale`: whatever it saved earlier, if anything.
-   */
-  readonly kind: 'whole' | 'cutShort' | 'stale';
-  /** `blank`: it has never had a key. `empty`: its keys may have been deleted. */
-  readonly content: 'blank' | 'empty' | 'keys' | 'unknown';
-  /** It has every write up to each of these points in replication streams. */
-  readonly reaches: readonly Position[];
-  /** It has no write after any of these. */
-  readonly endsAt: readonly Position[];
-  /** Undefined until its log and its files have been read. */
-  readonly details?: CopyDetails | undefined;
-}
-
-export interface CopyDetails {
-  readonly history: DataHistory | undefined;
-  /** It has no later write. */
-  readonly changedAt: number | undefined;
-  readonly isAppendOnly: boolean;
-}
 
 export interface Member {
   readonly id: string;
@@ -36,12 +11,16 @@ export interface Member {
   /** The node that it replicates, or will when it starts. Undefined for a master. It may be outside the shard. */
   readonly follows: string | undefined;
   readonly isLinked?: boolean;
+  /** It is copying its master right now, whatever we do. */
+  readonly isCatchingUp?: boolean;
   /** For a node that is to be stopped or restarted. */
   readonly afterStop?: { readonly keepsData: boolean; readonly follows: string | undefined } | undefined;
   /** For a stopped node: when it exited, if it was a master then. */
   readonly masterUntil?: number | undefined;
   /** For a stopped node. `unknown`: its container was created again. */
   readonly exit?: 'clean' | 'crash' | 'unknown' | undefined;
+  /** For a master that we have killed: how far it had got a moment before. */
+  readonly killedAt?: Position | undefined;
   /** For a stopped node. Without one, its command alone gives it its role. */
   readonly hasConfigFile?: boolean;
   /** The user has agreed to lose what only this stopped node has. */
@@ -66,8 +45,8 @@ export interface Shard {
 /** A fact that is too expensive to read unless a decision depends on it. */
 export type Question =
   | { readonly about: 'details'; readonly node: string }
-  /** Whether a node's append-only file has the last commands of another, or its data has all keys of another. */
-  | { readonly about: 'commands' | 'keys'; readonly node: string; readonly of: string };
+  /** `equal`: whether two nodes have the same contents. The hints: whether one has the last commands or all keys of another. */
+  | { readonly about: 'equal' | 'commands' | 'keys'; readonly node: string; readonly of: string };
 
 export const keyOf = (question: Question): string =>
   `${question.about} ${question.node} ${'of' in question ? question.of : ''}`;

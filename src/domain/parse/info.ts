@@ -107,7 +107,13 @@ function replicasSeen(info: ReadonlyMap<string, string>): ReplicaSeen[] {
 function formerHistory(info: ReadonlyMap<string, string>): FormerHistory | undefined {
   const id = info.get('master_replid2') ?? '';
   const until = Number(info.get('second_repl_offset') ?? -1);
-  return /^0*$/.test(id) || !(until >= 0) ? undefined : { id, until };
+  if (/^0*$/.test(id) || !(until >= 0)) return undefined;
+  // A save resets the count of changes. At its start, a server takes that moment for its last save.
+  const startedAt = number(info, 'server_time_usec') / 1e6 - number(info, 'uptime_in_seconds');
+  const isUnchanged =
+    info.get('rdb_changes_since_last_save') === '0' && number(info, 'rdb_last_save_time') <= startedAt + 1;
+  const hasUncountedWrites = info.get('repl_backlog_active') === '0' && !isUnchanged;
+  return { id, until, ...(hasUncountedWrites && { hasUncountedWrites }) };
 }
 
 /**

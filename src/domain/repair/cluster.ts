@@ -1,9 +1,9 @@
 import { isLoopback } from '../addresses/addresses';
 import { turnsUsAway } from '../answers/refusals';
+import { hasAllKeysOf } from '../copies/compare-replies';
 import type { Repair } from '../diagnosis/remedy';
 import { type NodeRef, nodeRef } from '../failover/failover-plan';
 import { failingOver, promotions } from '../failover/plan-failover';
-import { hasAllWritesOf } from '../histories';
 import { isBelow, type MisannouncedEvidence } from '../observed/evidence';
 import { formatSlots } from '../slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -164,7 +164,7 @@ export function planSeparateTwins(
   const copies = same.filter((n) => n !== keeper);
   const master = masterOf(keeper.node, snapshot) ?? keeper.node;
   const overwrites = copies
-    .filter(({ node }) => !hasAllWritesOf(master, node))
+    .filter(({ node }) => !hasAllKeysOf(master, node))
     .map(({ node }) => ({ node: node.id, by: master.id, needsConsent: false }));
   const planned = plan(
     repair,

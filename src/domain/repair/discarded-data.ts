@@ -1,7 +1,7 @@
+import { backupNotice, hasAllKeysOf, hasAllWritesOf, shareHistory } from '../copies/compare-replies';
 import type { Repair } from '../diagnosis/remedy';
 import { replicaOfCommand } from '../failover/failover-plan';
 import { formatCount } from '../format';
-import { backupNotice, hasAllWritesOf } from '../histories';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { type Text, text } from '../text';
@@ -57,7 +57,7 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
   );
   const overwrites = [
     ...(plan.overwrites ?? []),
-    ...links.map((link) => ({
+    ...[...links, ...linksMadeBy(plan.repair, plan.steps, snapshot).filter(mayHaveDeleted)].map((link) => ({
       node: link.node.id,
       by: link.master.id,
       needsConsent: deposed.includes(link),
@@ -109,7 +109,7 @@ function keepData(
   )?.master;
   if (!empty) return undefined;
   const data = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
-  const heir = data.find((node) => data.every((other) => other === node || hasAllWritesOf(node, other)));
+  const heir = data.find((node) => data.every((other) => other === node || hasAllKeysOf(node, other)));
   if (!heir)
     return {
       next: text('Compare their data, decide which one should be master, and make the others its replicas.'),
@@ -229,4 +229,8 @@ function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: Top
   }
 }
 
-const mayHaveOwnKeys = ({ node, master }: Link): boolean => !hasAllWritesOf(master, node);
+const mayHaveOwnKeys = ({ node, master }: Link): boolean => !hasAllKeysOf(master, node);
+
+/** Whether a node without keys may get back some that were deleted there. */
+const mayHaveDeleted = ({ node, master }: Link): boolean =>
+  keysOf(node) === 0 && keysOf(master) > 0 && shareHistory(node, master) && !hasAllWritesOf(master, node);

@@ -1,7 +1,7 @@
 import { isAddress } from '../addresses/addresses';
+import type { Overwrite } from '../copies/compare-replies';
 import type { Repair } from '../diagnosis/remedy';
 import type { RedisCommand } from '../failover/failover-plan';
-import type { Overwrite } from '../histories';
 import type { TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { text } from '../text';

@@ -1,13 +1,8 @@
 /** What INFO says about the data of a master, before it stops and after it or a successor is back. */
 
-type Info = ReadonlyMap<string, string>;
+import type { Position } from '../copies/copy';
 
-/** A point in a replication history. */
-export interface Position {
-  readonly replicationId: string;
-  /** In bytes. */
-  readonly offset: number;
-}
+type Info = ReadonlyMap<string, string>;
 
 export const positionIn = (info: Info): Position => ({
   replicationId: info.get('master_replid') ?? '',

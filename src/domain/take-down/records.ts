@@ -1,7 +1,7 @@
 /** What has to outlast the process that takes a server down. docker/records/take-down-records.ts stores it. */
 
+import type { Position } from '../copies/copy';
 import type { Hold } from '../observed/hold';
-import type { Position } from './master-data';
 
 /** A master that we have stopped while some copy of its data was incomplete, or that would start as a replica. */
 export interface StoppedMaster {

@@ -1,18 +1,20 @@
-import { Failure } from '../../domain/failure';
+import type { Overwrite } from '../../domain/copies/compare-replies';
+import { errorMessage, Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
-import type { Overwrite } from '../../domain/histories';
 import { refuseLoss } from '../../domain/loss';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { findNodeByName } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
+import { ServerError } from '../../redis/reply';
 import { backUpNode } from '../backup/create-backup';
+import { ShardReader } from '../copies/shard-reader';
+import { countOwnKeys, reading } from '../keys/compare-contents';
 import { explained } from '../node-handle';
-import { type Comparison, compareData } from './compare-data';
 
 /**
- * Compares nodes whose data is about to be replaced with the nodes that replace it, and backs up those that differ.
+ * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of it.
  * @returns a remark about each of those
  * @throws LossRefused, Failure, Cancelled
  */
@@ -27,13 +29,16 @@ export async function keepOverwritten(
   for (const overwrite of overwrites) {
     const node = findNodeByName(topology, overwrite.node);
     const by = findNodeByName(topology, overwrite.by);
-    operation.step(text('Comparing the data of {0} and {1}', node.name, by.name));
-    const comparison = await compareData(monitor, node, by, operation.signal).catch((error: unknown) => {
+    const reader = new ShardReader(monitor, topology, { nodes: [node, by], named: undefined }, operation);
+    try {
+      if (await reader.covers(by.id, node.id)) continue;
+      differing.add(node);
+      if (overwrite.needsConsent) losses.push(...(await lossOf(monitor, node, by, operation.signal)));
+    } catch (error) {
       throw explained(text('{0} could not be checked', node.name), error);
-    });
-    if ('ownKeys' in comparison && comparison.ownKeys === 0) continue;
-    differing.add(node);
-    if (overwrite.needsConsent) losses.push(lossOf(node.name, by.name, comparison));
+    } finally {
+      await reader.close();
+    }
   }
   refuseLoss(
     operation,
@@ -48,20 +53,37 @@ export async function keepOverwritten(
   return remarks;
 }
 
-const lossOf = (node: string, by: string, comparison: Comparison): Text =>
-  'unknown' in comparison
-    ? text(
+/** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
+async function lossOf(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  by: NodeSnapshot,
+  signal: AbortSignal,
+): Promise<Text[]> {
+  try {
+    const count = await reading(monitor, node, (own) =>
+      reading(monitor, by, (other) => countOwnKeys(own, other, signal)),
+    );
+    const loss = text(
+      '{0} would discard data that {1} does not have (keys: {2}).',
+      node.name,
+      by.name,
+      formatCount(count),
+    );
+    return count > 0 ? [loss] : [];
+  } catch (error) {
+    if (!(error instanceof Failure || error instanceof ServerError)) throw error;
+    const why = errorMessage(error);
+    return [
+      text(
         '{0} would discard its data, which could not be compared with that of {1} ({2}).',
-        node,
-        by,
-        comparison.unknown,
-      )
-    : text(
-        '{0} would discard data that {1} does not have (keys: {2}).',
-        node,
-        by,
-        formatCount(comparison.ownKeys),
-      );
+        node.name,
+        by.name,
+        why,
+      ),
+    ];
+  }
+}
 
 /** @param isPromised whether the user has accepted the loss because there would be a backup */
 async function backUp(

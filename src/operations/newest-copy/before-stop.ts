@@ -12,14 +12,14 @@ import { type Text, text } from '../../domain/text';
 import { isUp, keysOf, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
+import { type ShardNodes, shardsOf, withNeighbors } from '../copies/find-shards';
+import { ShardReader } from '../copies/shard-reader';
 import { runFailover } from '../failover/run-failover';
 import { recordConsent } from '../holds/consent';
 import { holdReplica, NOTICED_MS } from '../holds/holds';
 import type { Remark } from '../remark';
 import { rest, settleAll } from '../wait';
-import { type ShardNodes, shardsOf, withNeighbors } from './find-shards';
 import { backUpDoubtful } from './safeguards';
-import { ShardReader } from './shard-reader';
 
 /** How long a replica that has just started may take to copy the data, in ms. */
 const COPIED_MS = 20_000;
@@ -176,7 +176,10 @@ export async function beforeRestart(
       const isRunning = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
       const mayBeCopied =
         isRunning(node) && observedRole(node) !== 'replica' && shard.nodes.filter(isRunning).length > 1;
-      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && Date.now() < end) continue;
+      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && Date.now() < end) {
+        operation.step(text('Waiting for a replica of {0} to catch up', node.name));
+        continue;
+      }
       if (!mayLoseData) refuseRestart(reader, node, plan, operation);
       const remarks = operation.acceptLoss
         ? []

@@ -8,9 +8,9 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
+import { findShards } from '../copies/find-shards';
+import { ShardReader } from '../copies/shard-reader';
 import { rest, settleAll } from '../wait';
-import { findShards } from './find-shards';
-import { ShardReader } from './shard-reader';
 
 export interface StartOptions {
   /** It is the second half of a restart. */
@@ -80,6 +80,7 @@ export async function planSafeStarts(
       // A paused node will not respond by itself, while a running one may still be loading its data.
       if (node.container?.state === 'paused')
         throw new Failure(what, { why: `${node.name}: ${node.container.status}`, next });
+      operation.step(text('Waiting for {0} to respond', node.name));
       if (Date.now() < end) continue;
       throw new Failure(what, {
         why: `${node.name} does not answer`,
@@ -89,6 +90,7 @@ export async function planSafeStarts(
     if (losses[0]) refuseLoss(operation, [losses[0].what], losses[0].next);
     const promotes = plans.some(({ steps }) => stepsOf(steps, 'promote').length > 0);
     if (!promotes || failingOver(topology) === undefined || Date.now() > end) return plans;
+    operation.step(text('Waiting for the sentinels to finish their failover'));
   }
 }
 

@@ -8,8 +8,8 @@ import { joinTexts, type Text, text } from '../../domain/text';
 import { containerOf, isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { backUpNode } from '../backup/create-backup';
+import type { ShardReader } from '../copies/shard-reader';
 import type { Remark } from '../remark';
-import type { ShardReader } from './shard-reader';
 
 /** @throws LossRefused if a backup fails; Failure, Cancelled */
 export async function backUpDoubtful(

@@ -1,6 +1,6 @@
+import { hasAllKeysOf } from '../../domain/copies/compare-replies';
 import { PROMOTE } from '../../domain/failover/failover-plan';
 import { Failure } from '../../domain/failure';
-import { hasAllWritesOf } from '../../domain/histories';
 import { parseInfo, replicationFacts, serverFacts } from '../../domain/parse/info';
 import type { CommandStep } from '../../domain/repair/repair-plan';
 import type { TopologySnapshot } from '../../domain/snapshot';
@@ -28,7 +28,7 @@ export async function stepDown(
 ): Promise<void> {
   const [node, master] = [step.node.id, step.follows].map((id) => checked.nodes.find((n) => n.id === id));
   if (!master || node?.answer.kind !== 'data' || observedRole(node) !== 'master') return;
-  if (!hasAllWritesOf(master, node)) return;
+  if (!hasAllKeysOf(master, node)) return;
   const [refusal, reply] = await connection.batch([FOLLOW_NOBODY, ['INFO']], timeoutMs);
   if (refusal instanceof ServerError)
     throw new Failure(text('{0} rejects {1}', node.name, 'REPLICAOF'), {
@@ -37,8 +37,13 @@ export async function stepDown(
     });
   const info = parseInfo(String(reply));
   const replication = replicationFacts(info);
-  const answer = replication && { ...node.answer, server: serverFacts(info), replication };
-  if (answer && hasAllWritesOf(master, { ...node, answer })) return;
+  // It has been a replica for only this one command, so no client has written to it as one.
+  const answer = replication && {
+    ...node.answer,
+    server: serverFacts(info),
+    replication: { ...replication, readOnly: true },
+  };
+  if (answer && hasAllKeysOf(master, { ...node, answer })) return;
   await connection.run(PROMOTE, timeoutMs);
   throw new Failure(
     text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),

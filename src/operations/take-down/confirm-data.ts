@@ -4,7 +4,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { hasReached, judgeRestart, positionIn, type Verdict } from '../../domain/take-down/master-data';
 import { type Text, text } from '../../domain/text';
-import { observedRole } from '../../domain/topology';
+import { findNodeByName, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../node-handle';
@@ -19,6 +19,8 @@ export interface LastState {
   readonly wasPaused: boolean;
   /** The replicas that had all its writes. */
   readonly complete: readonly NodeSnapshot[];
+  /** Ids of the nodes that were masters beside it. */
+  readonly rivals: readonly string[];
 }
 
 /** A master is back, but it or its successor lacks data. */
@@ -46,6 +48,13 @@ export async function confirmData(
     const successor =
       topology.nodes.find((one) => before.includes(one.id) && observedRole(one) === 'master') ??
       (family?.master?.id === node.id ? undefined : family?.master);
+    // It was a second master, and its start has compared it with the one that it now follows.
+    if (
+      successor &&
+      last.rivals.includes(successor.id) &&
+      observedRole(findNodeByName(topology, node.id)) === 'replica'
+    )
+      return undefined;
     const verdict = successor
       ? judgeSuccessor(await readInfo(monitor, successor), last, before.includes(successor.id))
       : judgeRestart(last.info, own, last.wasPaused);
@@ -61,13 +70,18 @@ export async function confirmData(
   }
 }
 
-function loadedInfo(monitor: NodeControl, node: NodeSnapshot, { signal }: OperationContext): Promise<Info> {
+function loadedInfo(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  { signal, step }: OperationContext,
+): Promise<Info> {
   const look = async (): Promise<Info | NotYet> => {
     const info = await readInfo(monitor, node, 'all');
     return info.get('loading') === '1' ? new NotYet('loading:1') : info;
   };
   return waitUntil(text('{0} is loading its data', node.name), look, {
     signal,
+    step,
     timeoutMs: LOADED_MS,
     everyMs: 200,
   });

@@ -15,12 +15,13 @@ import { type Text, text } from '../../domain/text';
 import { containerOf, isUp, observedRole, sentinelsMaster } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
+import { shardsOf } from '../copies/find-shards';
+import { ShardReader } from '../copies/shard-reader';
 import { recordConsent } from '../holds/consent';
 import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from '../holds/holds';
-import { shardsOf } from '../newest-copy/find-shards';
-import { ShardReader } from '../newest-copy/shard-reader';
 import { explained } from '../node-handle';
 import type { Info } from '../node-state';
+import { reportingWait } from '../report-wait';
 import { NotYet, rest, settleAll, waitUntil } from '../wait';
 import type { LastState } from './confirm-data';
 import type { Policy } from './policy';
@@ -119,7 +120,9 @@ export class MasterGuard {
     }
     await this.#refuseLossOfMemory(info, wasPaused);
     await this.#record(info);
-    if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust') };
+    const masters = this.#reader.shard.nodes.filter((one) => observedRole(one) === 'master');
+    const rivals = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
+    if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust'), rivals };
   }
 
   /** Call as soon as it has stopped. */
@@ -152,7 +155,7 @@ export class MasterGuard {
       const busy = isChosen ? undefined : failingOver(now);
       return busy === undefined ? now : new NotYet(`${busy} is failing over`);
     };
-    const options = { signal: NEVER, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
+    const options = { signal: NEVER, step: this.operation.step, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
     const now = await waitUntil(text('Waiting for the sentinels to finish their failover'), look, options);
     const master = sentinelsMaster(now);
     return master && master.id !== node.id ? newMasterRef(now, master) : undefined;
@@ -174,11 +177,11 @@ export class MasterGuard {
   /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
   async #holdLagging(waitMs: number, isPaused: boolean): Promise<boolean> {
     const { topology, node, policy, operation } = this;
-    await this.#decide(waitMs);
+    await this.#decide(waitMs, isPaused);
     const isNeeded = !policy.comesBack && this.#nodesTo('trust').length === 0;
     if (isNeeded && !isPaused && this.#replicas.some((one) => this.#staysUp(one) && isUp(one))) {
       operation.step(text('Waiting for a replica of {0} to catch up', node.name));
-      await this.#decide(SYNCED_MS);
+      await this.#decide(SYNCED_MS, false);
     }
     const unfit = this.#nodesTo('hold').filter(({ id }) => !this.#held.has(id));
     if (unfit.length === 0) return false;
@@ -191,7 +194,7 @@ export class MasterGuard {
     return true;
   }
 
-  async #decide(catchUpMs: number): Promise<void> {
+  async #decide(catchUpMs: number, isPaused: boolean): Promise<void> {
     const { alsoDown: nodes = [this.node.id], comesBack, saves } = this.policy;
     const action = {
       kind: 'stop',
@@ -199,8 +202,7 @@ export class MasterGuard {
       comesBack,
       acceptsLoss: this.operation.acceptLoss === true,
     } as const;
-    // If it keeps its data, the worst that a comparison could prevent is a hold.
-    const options = { catchUpMs, saves, isUrgent: this.#keepsData };
+    const options = { catchUpMs, saves, isUrgent: isPaused };
     this.#plan = await this.#reader.plan(action, options).finally(() => this.#reader.close());
   }
 
@@ -234,7 +236,8 @@ export class MasterGuard {
   }
 
   #save(): Promise<void> {
-    return this.#server.save().catch((error: unknown) => {
+    const saving = text('{0} is saving its data', this.node.name);
+    return reportingWait(this.operation.step, saving, () => this.#server.save()).catch((error: unknown) => {
       throw explained(text('{0} could not save its data', this.node.name), error);
     });
   }
@@ -244,7 +247,7 @@ export class MasterGuard {
     const { node, policy, operation } = this;
     const keys = keysIn(info);
     if (this.#keepsData || policy.mayLoseData?.includes(node.id)) return;
-    if (!wasPaused) await this.#decide(CAUGHT_UP_MS);
+    if (!wasPaused) await this.#decide(CAUGHT_UP_MS, true);
     if (!this.#plan.losses.some((loss) => loss.node === node.id)) return;
     const loss = text(
       '{0} keeps no data on disk, and no replica has all of its writes, so data would be lost (keys: {1}).',
@@ -263,7 +266,8 @@ export class MasterGuard {
     const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
     const isWanted =
       this.#successors().length > 0 || (this.#keepsData && (this.policy.comesBack || !operation.acceptLoss));
-    const isGuarded = failsOverByItself(topology) && isWanted && keysIn(info) > 0;
+    const hasWrites = keysIn(info) > 0 || info.get('rdb_changes_since_last_save') !== '0';
+    const isGuarded = failsOverByItself(topology) && isWanted && hasWrites;
     // The files of a stopped replica show what it has, but not that slots are open.
     const lagging = isGuarded
       ? this.#replicas.filter((one) => !complete.includes(one) && (isUp(one) || !this.#knowsSlots(one)))

@@ -7,6 +7,7 @@ import { text } from '../../domain/text';
 import { userAction } from '../../domain/user-actions';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
+import { withStopNote } from '../copies/note-stop';
 import { roleOf } from '../node-handle';
 import type { Remark } from '../remark';
 import type { Server } from './assert-stoppable';
@@ -42,8 +43,9 @@ export async function stopContainerOf(
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();
+    const end = () => stopServer(engine, containerId, operation.signal);
     try {
-      await stopServer(engine, containerId, operation.signal);
+      await (servers[0] ? withStopNote(monitor, servers[0], 'stop', end) : end());
     } catch (error) {
       if (!start || !(error instanceof Cancelled)) throw error;
       // The server has been told to exit, which cannot be taken back.

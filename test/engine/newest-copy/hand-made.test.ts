@@ -1,5 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { readStopNotes } from '../../../src/docker/records/stop-notes';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -57,8 +58,17 @@ testRows<['id' | 'name', string, string[]]>([
     await send('a', 'SET', 'k', 'kept', 'EX', '1000');
     await hand.discover();
     const topology = hand.monitor.store.findNode(hand.node('a').id)?.topology[field] ?? '';
+    const containers = await Promise.all(
+      ['a', 'b'].map((node) => hand.docker('inspect', '-f', '{{.Id}}', hand.name(node))),
+    );
+    const noted = async () =>
+      (await readStopNotes(await hand.monitor.connect())).filter(({ container }) =>
+        containers.join().includes(container),
+      );
     await succeed('stop', topology);
+    expect(await noted()).toHaveLength(2);
     await succeed('start', topology);
+    expect(await noted()).toEqual([]);
     expect([await send('a', 'GET', 'k'), await send('b', 'GET', 'k')]).toEqual(['kept', 'kept']);
     expect(await send('a', 'ROLE')).toMatch(/^master/);
   },

@@ -83,7 +83,7 @@ export class RealShard {
   }
 
   async #createOurs(): Promise<void> {
-    const { shape, persistence } = this.setup;
+    const { shape, persistence, isQuiet } = this.setup;
     const { firstPort, firstSentinelPort } = nextPorts();
     const settings = {
       replication: [],
@@ -108,7 +108,11 @@ export class RealShard {
       'up',
       this.#name,
       ...options,
-      ...[...settings, `persistence=${persistence[0]}`].flatMap((one) => ['--set', one]),
+      ...[
+        ...settings,
+        `persistence=${persistence[0]}`,
+        ...(isQuiet ? ['extraConfig=loglevel warning'] : []),
+      ].flatMap((one) => ['--set', one]),
     );
     expect(made.code, made.stderr).toBe(0);
     const replicas = [...String(await send(firstPort, ['INFO', 'replication'])).matchAll(/,port=(\d+)/g)];
@@ -167,6 +171,7 @@ export class RealShard {
         ...PERSISTENCE[persistence[i] ?? 'aof'],
         '--repl-diskless-sync-delay',
         '0',
+        ...(this.setup.isQuiet ? ['--loglevel', 'warning'] : []),
         ...role,
       );
     }
@@ -230,6 +235,7 @@ export class RealShard {
         ...commands,
       );
     } else if (kind === 'save') await send(port, ['SAVE']);
+    else if (kind === 'rewrite') await send(port, ['BGREWRITEAOF']);
     else if (kind === 'cut')
       await send(port, ['CONFIG', 'SET', 'masterauth', 'wrong'], ['CLIENT', 'KILL', 'TYPE', 'master']);
     else if (kind === 'elect') await this.#elect(port, world);

@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { readStopNotes } from '../../../src/docker/records/stop-notes';
 import { Cancelled } from '../../../src/domain/failure';
 import { sentinelViews } from '../../../src/domain/health/node-health';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
-import { render } from '../../../src/domain/text';
+import { render, type Text } from '../../../src/domain/text';
 import { containerOf, sentinelsMaster } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { postponeFailover } from '../../../src/operations/holds/holds';
@@ -150,4 +152,51 @@ testRows<[string, string | undefined, number]>([
   await fixture.run(headOf(t), 'CLIENT', 'KILL', 'TYPE', 'replica');
   await fixture.run(headOf(t), 'HSET', 'h', 'field 0', value ?? 'field 1');
   expect(await stopNodes(monitor, [headOf(t).id], work())).toHaveLength(remarks);
+});
+
+testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['restart', restartNodes])])(
+  'the %s of a master reads no keys while writes are paused, nor while it is down',
+  async (_, act) => {
+    const t = await create('sentinel', IMAGE, { replicas: 1, extraConfig: ['loglevel warning'] });
+    const [replica = headOf(t)] = replicasOf(t);
+    await put(headOf(t), 100);
+    await replicated(t);
+    await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', 'wrong');
+    // It forgets its position, so only its keys tell that it has everything.
+    await fixture.run(replica, 'CONFIG', 'REWRITE');
+    await run('docker', ['restart', containerOf(replica).id], { timeoutMs: 30_000 });
+    await monitor.relist();
+    await expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String)).toBe(100);
+    const pausesAtComparison: string[] = [];
+    const step = (what: Text): void => {
+      if (!render(what).startsWith('Comparing')) return;
+      const cli = ['exec', containerOf(headOf(t)).id, 'redis-cli', '-p', `${headOf(t).port}`];
+      const stats = String(execFileSync('docker', [...cli, 'INFO', 'commandstats']));
+      pausesAtComparison.push(/client\|pause:calls=\d+/.exec(stats)?.[0] ?? 'none');
+    };
+    const remarks = await act(monitor, [headOf(t).id], { ...work(), step });
+    expect(remarks.map(({ what }) => render(what))).toEqual([]);
+    expect(pausesAtComparison).toEqual(['none']);
+  },
+);
+
+test('the notes of a stop go with their topology', async () => {
+  const t = await create('replication', IMAGE, { replicas: 1 });
+  const ids = t.nodes.map(({ id }) => id);
+  const noted = async () =>
+    (await readStopNotes(await fixture.engine())).filter(({ node }) => ids.includes(node));
+  await stopNodes(monitor, ids, work());
+  expect(await noted()).toHaveLength(2);
+  await succeed('down', t.name);
+  expect(await noted()).toEqual([]);
+});
+
+test('a replica that was stopped during a failover follows the new master', async () => {
+  const t = await create('sentinel', IMAGE);
+  const [absent = headOf(t), heir = absent] = replicasOf(t);
+  await stopNodes(monitor, [absent.id], work());
+  await succeed('failover', t.name, heir.name);
+  await succeed('--timeout', '30s', 'start', t.name, '--wait');
+  await monitor.relist();
+  expect(await fixture.run(absent, 'INFO', 'replication')).toContain(`master_port:${heir.port}`);
 });

@@ -20,12 +20,41 @@ async function ring(writes: Record<'a' | 'b', string[]>): Promise<UserProject> {
   return project;
 }
 
-test('across histories, the replica that has all keys of the other becomes master', async () => {
+test('across histories, the replica that has all keys of the other becomes master, and the other is backed up', async () => {
   const project = await ring({ a: ['HSET h x 1 y 2'], b: ['HSET h y 2 x 1', '-n 3 SET new 1 EX 999'] });
   await project.repair('a');
   expect(await project.cli('b', 'ROLE')).toMatch(/^master/);
   expect(await project.cli('a', '-n', '3', 'GET', 'new')).toBe('1');
+  // It may as well have deleted that key.
+  expect((await project.backups()).map(totalKeys)).toEqual([1]);
+});
+
+test('equal contents need no backup, in whatever order they were written', async () => {
+  const same = ['SET k v PXAT 9000000000000'];
+  const project = await ring({ a: ['HSET h x 1 y 2', ...same], b: ['HSET h y 2 x 1', ...same] });
+  await project.repair('a');
   expect(await project.backups()).toEqual([]);
+});
+
+test('a key that expires on only one node is a difference', async () => {
+  const project = await ring({ a: ['SET k v'], b: ['SET k v EX 9999'] });
+  await expect(project.repair('a')).rejects.toThrow(/would discard data that .* does not have \(keys: 1\)/);
+});
+
+test('a replica that has seen a flush is preferred to a stale one with keys', async () => {
+  const project = await UserProject.create();
+  await project.service('a', `${SERVER} --requirepass pw`);
+  await project.service('stale', `${SERVER} --replicaof a 6379 --replica-read-only no`);
+  await project.says('stale', 'SET deleted 1', /OK/);
+  await project.service('b', `${SERVER} --replicaof a 6379 --masterauth pw`);
+  await project.says('a', '-a pw SET deleted 1', /OK/);
+  await project.says('b', 'GET deleted', /1/);
+  await project.says('a', '-a pw FLUSHALL', /OK/);
+  await project.says('b', 'DBSIZE', /0/);
+  await project.says('stale', 'INFO server', /uptime_in_seconds:([3-9]|\d\d)/);
+  await project.docker('kill', project.name('a'));
+  await project.cli('b', 'CONFIG', 'SET', 'masterauth', '');
+  expect(await project.failOver('b')).toMatch(/-b is now master.*-stale is in the backup/);
 });
 
 test('if each has data of its own, the loss needs consent, and is backed up', async () => {

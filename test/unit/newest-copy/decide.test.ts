@@ -1,16 +1,22 @@
-// What the model in every-state.test.ts leaves out: nodes that do not respond, open slots, and missing logs.
+// What the model in every-state.test.ts leaves out: nodes that do not respond, open slots, files that a kill has cut short, and writable replicas.
 import { expect, test } from 'vitest';
-import { UNKNOWN_COPY } from '../../../src/domain/newest-copy/copies';
+import { type Copy, UNKNOWN_COPY } from '../../../src/domain/copies/copy';
 import { decide } from '../../../src/domain/newest-copy/decide';
 import type { Action } from '../../../src/domain/newest-copy/decision';
-import { type Copy, keyOf, type Member } from '../../../src/domain/newest-copy/shard';
+import { keyOf, type Member } from '../../../src/domain/newest-copy/shard';
 
-const details = { history: undefined, changedAt: undefined, isAppendOnly: false };
+const hints = {
+  changedAt: undefined,
+  isTimeOfWrite: false,
+  linkedUntil: undefined,
+  isAppendOnly: false,
+  hasReplicated: false,
+};
 const copy = (content: Copy['content'], kind: Copy['kind'] = 'whole'): Copy => ({
   ...UNKNOWN_COPY,
   kind,
   content,
-  details,
+  hints,
 });
 const master = (more: Partial<Member> = {}): Member => ({
   id: 'm',
@@ -25,8 +31,12 @@ const silent = { state: 'silent', copy: UNKNOWN_COPY, follows: undefined } as co
 const wiped = { state: 'stopped', copy: copy('blank', 'stale') } as const;
 const saves = { afterStop: { keepsData: true, follows: undefined } };
 
-/** No comparison finds the same keys. */
-function outcome(kind: Action['kind'], node: string, ...members: Member[]): string[] {
+/** No comparison finds anything in common. */
+const outcome = (kind: Action['kind'], node: string, ...members: Member[]): string[] =>
+  outcomeIf([], kind, node, ...members);
+
+/** @param found the comparisons that succeed */
+function outcomeIf(found: string[], kind: Action['kind'], node: string, ...members: Member[]): string[] {
   const answers = new Map<string, boolean>();
   const shard = {
     shape: 'sentinel',
@@ -40,7 +50,7 @@ function outcome(kind: Action['kind'], node: string, ...members: Member[]): stri
     const decision = decide(shard, { kind, node, nodes: [node], acceptsLoss: false } as Action);
     if (!('question' in decision))
       return [...decision.losses, ...decision.steps].map((one) => `${one.kind} ${one.node}`);
-    answers.set(keyOf(decision.question), false);
+    answers.set(keyOf(decision.question), found.includes(keyOf(decision.question)));
   }
 }
 
@@ -73,4 +83,48 @@ test('without logs, a replica that differs is held back at a stop, and backed up
   expect(outcome('start', 'r', master(), replica({ state: 'stopped', copy: copy('unknown') }))).toEqual([
     'backUp r',
   ]);
+});
+
+const stopped = (more: Partial<Copy> = {}): Partial<Member> => ({
+  state: 'stopped',
+  copy: { ...copy('unknown'), ...more },
+});
+
+test('a hint lets no copy go without a backup, but equal contents do', () => {
+  const hinted = ['keys m r', 'commands m r', 'commands r m'];
+  expect(outcomeIf(hinted, 'start', 'r', master(), replica(stopped()))).toEqual(['backUp r']);
+  expect(outcomeIf(['equal m r'], 'start', 'r', master(), replica(stopped()))).toEqual([]);
+});
+
+test('without a proof, a replica waits for the last master, unless their contents are equal', () => {
+  const members = [master({ ...stopped(), masterUntil: 1 }), replica(stopped())];
+  expect(outcomeIf(['keys r m', 'commands r m'], 'start', 'r', ...members)).toEqual(['hold r']);
+  expect(outcomeIf(['equal m r'], 'start', 'r', ...members)).toEqual([]);
+});
+
+test.each([
+  ['until the kill goes on, and the file is backed up', 9000, ['backUp m', 'promote r', 'follow m']],
+  ['only earlier does not go on', 1000, ['backUp r']],
+])('a replica with more commands than a killed master’s file that was linked %s', (_, linkedUntil, steps) => {
+  const file = { ...hints, isAppendOnly: true };
+  const killed = master({
+    ...stopped({ kind: 'cutShort', hints: file }),
+    masterUntil: 10_000,
+    exit: 'crash',
+  });
+  const running = replica({ copy: { ...copy('keys'), hints: { ...file, linkedUntil } } });
+  expect(outcomeIf(['commands r m'], 'start', 'm', killed, running)).toEqual(steps);
+});
+
+test('the offset of a writable replica does not prove that it has no writes of its own', () => {
+  const position = [{ replicationId: 'x', offset: 7 }];
+  const ahead = master({ copy: { ...copy('keys'), reaches: position } });
+  const start = (isWritableReplica: boolean) =>
+    outcome('start', 'r', ahead, replica(stopped({ endsAt: position, isWritableReplica })));
+  expect([start(false), start(true)]).toEqual([[], ['backUp r']]);
+});
+
+test('a restart backs up a replica that differs before the stop, unless it is copying its master already', () => {
+  expect(outcome('restart', 'm', master(saves), replica())).toEqual(['backUp r']);
+  expect(outcome('restart', 'm', master(saves), replica({ isCatchingUp: true }))).toEqual([]);
 });

@@ -13,6 +13,11 @@ export function checkEveryState(setups: readonly Setup[], depth: number): void {
   const notReplayed = new Map<string, string>();
   const results = setups.map((setup) =>
     explore(setup, depth, (path, { branches, world }) => {
+      // A replay tells the writes apart by their keys.
+      const isReplayable =
+        ['add', 'overwrite', undefined].includes(world.workload) &&
+        path.every(({ kind }) => kind !== 'flush');
+      if (!isReplayable) return;
       for (const branch of branches.filter((one) => !replayed.has(one) && !notReplayed.has(one)))
         notReplayed.set(
           branch,

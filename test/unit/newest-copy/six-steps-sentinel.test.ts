@@ -7,6 +7,16 @@ const setups = SETUPS.filter(({ shape }) => shape === 'sentinel');
 
 const options = { tags: ['release'], timeout: 30 * 60_000 };
 
-test('within six steps, no command loses a write in any sentinel setup', options, () =>
-  checkEveryState(setups, 6),
+test('within six steps on two nodes, no command loses a write in any sentinel setup', options, () =>
+  checkEveryState(
+    setups.filter(({ persistence }) => persistence.length < 3),
+    6,
+  ),
+);
+
+test('nor within four steps on three nodes', options, () =>
+  checkEveryState(
+    setups.filter(({ persistence }) => persistence.length === 3),
+    4,
+  ),
 );

@@ -1,9 +1,9 @@
 /** What the checks of the next start look at: the files, and the servers if there are any. */
 import { mountAt as presentMountAt } from '../../config/data-files';
+import { hasAllKeysOf, shareHistory } from '../../copies/compare-replies';
 import type { RepairKind } from '../../diagnosis/remedy';
 import type { Finding } from '../../diagnosis/rule';
 import type { RuleId } from '../../diagnosis/rule-id';
-import { hasAllWritesOf, shareHistory } from '../../histories';
 import { atLeast, versionOf } from '../../images/server-version';
 import { versionInTag } from '../../images/version-in-tag';
 import type { ServerAccess } from '../../observed/evidence';
@@ -232,7 +232,7 @@ export class CheckContext {
       own.answer.kind === 'data' &&
       own.answer.replication.role === 'replica' &&
       shareHistory(own, its);
-    return !its || !(hasAllWritesOf(its, own) || (isMerelyBehind && keysOf(its) > 0));
+    return !its || !(hasAllKeysOf(its, own) || (isMerelyBehind && keysOf(its) > 0));
   }
 }
 

@@ -1,7 +1,7 @@
+import { backupNotice } from '../../copies/compare-replies';
 import { advise, type Repair, repairText } from '../../diagnosis/remedy';
 import type { Finding } from '../../diagnosis/rule';
 import { REWRITE } from '../../failover/failover-plan';
-import { backupNotice } from '../../histories';
 import { fetchPassword, podClientLine, whatUndoes } from '../../kubernetes/kubectl-lines';
 import { configWord, shellWord } from '../../quoting';
 import { ASK_FOR_LOGIN, askFor, clientProgram, mastersOf } from '../../repair/by-hand';

@@ -1,9 +1,9 @@
+import { hasAllKeysOf } from '../../copies/compare-replies';
 import { advise } from '../../diagnosis/remedy';
 import { type Match, sentinelsIn } from '../../diagnosis/rule';
 import { replicaOfCommand } from '../../failover/failover-plan';
 import { failingOver } from '../../failover/plan-failover';
 import { formatCount } from '../../format';
-import { hasAllWritesOf } from '../../histories';
 import { adviceOf, commandsOf, send } from '../../repair/by-hand';
 import { type ManualStep, masterPlace, noRepair } from '../../repair/repair-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../snapshot';
@@ -22,14 +22,14 @@ export function breakLoop(snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'c
     ({ view }) => view && nodeAt(snapshot, view.masterIp, view.masterPort),
   );
   const hasAll = (node: NodeSnapshot): number =>
-    Number(data.every((other) => other === node || hasAllWritesOf(node, other)));
+    Number(data.every((other) => other === node || hasAllKeysOf(node, other)));
   const isMonitored = (node: NodeSnapshot): number => Number(monitored.includes(node));
   const [heir, ...others] = data.toSorted(
     (a, b) => hasAll(b) - hasAll(a) || keysOf(b) - keysOf(a) || isMonitored(b) - isMonitored(a),
   );
   if (!heir) return undefined;
   const copies = others
-    .filter((node) => !hasAllWritesOf(heir, node))
+    .filter((node) => !hasAllKeysOf(heir, node))
     .map(({ id }): ManualStep => ({ kind: 'saveCopy', node: id }));
   const follow = replicaOfCommand(masterPlace(snapshot, heir));
   const next = text(

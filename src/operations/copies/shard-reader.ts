@@ -1,13 +1,20 @@
 import { readFile } from '../../docker/files/files';
+import { readStopNotes } from '../../docker/records/stop-notes';
 import { readTakeDownRecords } from '../../docker/records/take-down-records';
+import type { Hints, Link } from '../../domain/copies/copy';
+import { linksOfFarewell, runningCopy } from '../../domain/copies/examined-copy';
+import { hasLastCommands } from '../../domain/copies/file-contents';
+import { versionOf } from '../../domain/copies/running-copy';
+import type { StopNote } from '../../domain/copies/stop-note';
 import { errorMessage, existing, Failure, throwIfCancelled } from '../../domain/failure';
-import { hasLastCommands } from '../../domain/newest-copy/copies';
+import { CopyOrder } from '../../domain/newest-copy/copy-order';
 import { decide } from '../../domain/newest-copy/decide';
 import type { Action, Plan } from '../../domain/newest-copy/decision';
 import { isServing, keyOf, type Member, type Question, type Shard } from '../../domain/newest-copy/shard';
+import { someNames } from '../../domain/node-names';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
-import { hasReached, keysIn, positionIn } from '../../domain/take-down/master-data';
+import { hasReached, positionIn } from '../../domain/take-down/master-data';
 import { stoppedMastersIn, type TakeDownRecord } from '../../domain/take-down/records';
 import { knowsOpenSlots } from '../../domain/take-down/succession';
 import { text } from '../../domain/text';
@@ -15,22 +22,22 @@ import { containerOf, isUp, observedRole } from '../../domain/topology';
 import { getOrCreate } from '../../domain/util/cache';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import { reading } from '../failover/compare-data';
+import { countOwnKeys, haveSameContents, reading } from '../keys/compare-contents';
 import type { Server } from '../keys/keyspace';
 import { isServerTrouble } from '../node-handle';
 import { type Info, readInfo } from '../node-state';
 import { persistenceOf } from '../persistence';
+import { reportingWait } from '../report-wait';
 import type { TemporaryServer } from '../temporary-server';
 import { rest, settleAll } from '../wait';
 import type { ShardNodes } from './find-shards';
-import { hasKeysOf } from './has-keys';
 import { loadFiles } from './load-files';
-import { detailsOfRunning, type Examined, examine, idAt, memberOf, stoppedMember } from './read-member';
+import { type Examined, examine, idAt, idOfAddress, memberOf, stoppedMember } from './read-member';
 
 export interface ReadOptions {
   /** How long replicas that are connected or synchronizing may take to get what their master has, in ms. */
   readonly catchUpMs?: number;
-  /** Clients are waiting, so only few keys are compared. */
+  /** Clients are waiting, so nothing is read but INFO. What earlier plans have found counts while it is still true. */
   readonly isUrgent?: boolean;
   /** The nodes that stop are told to save first. */
   readonly saves?: boolean | undefined;
@@ -38,18 +45,31 @@ export interface ReadOptions {
   readonly unsaved?: readonly string[] | undefined;
 }
 
-/** Comparing this many keys takes about half a second. */
-const URGENT_KEYS = 10_000;
+type Comparison = Exclude<Question, { about: 'details' }>;
+
+const NO_HINTS: Hints = {
+  changedAt: undefined,
+  isTimeOfWrite: false,
+  linkedUntil: undefined,
+  isAppendOnly: false,
+  hasReplicated: false,
+};
 
 /** Gets domain/newest-copy the facts that it asks for. It changes nothing. Call {@link close} in the end. */
 export class ShardReader {
   readonly #members = new Map<string, Member>();
   readonly #infos = new Map<string, Info>();
   readonly #answers = new Map<string, boolean>();
+  /** By the question and the versions of both nodes' data. */
+  readonly #compared = new Map<string, boolean>();
+  /** What was read for earlier plans, and is still true. */
+  readonly #links = new Map<string, readonly Link[]>();
+  readonly #stopped = new Map<string, Partial<Member>>();
   readonly #examined = new Map<string, Promise<Examined>>();
   readonly #keepsData = new Map<string, Promise<boolean>>();
   readonly #loaded = new Map<string, Promise<TemporaryServer>>();
   #records: Promise<TakeDownRecord[]> | undefined;
+  #notes: Promise<StopNote[]> | undefined;
 
   constructor(
     private readonly monitor: NodeControl,
@@ -69,20 +89,38 @@ export class ShardReader {
 
   /** Asks the running nodes anew. @throws Failure, Cancelled */
   async plan(action: Action, options: ReadOptions = {}): Promise<Plan> {
-    await this.#readRunning(options.catchUpMs ?? 0);
+    const waiting = text('Reading the data of {0}', someNames(this.shard.nodes));
+    await reportingWait(this.operation.step, waiting, () => this.#readRunning(options.catchUpMs ?? 0));
     await (action.kind === 'start' ? this.#prepareStart(options) : this.#prepareStop(action, options));
+    const plan = await this.#answering(() => decide(this.#facts(), action), options);
+    this.monitor.log.debug(
+      `newest copy: ${JSON.stringify([action, this.#facts(), [...this.#answers], plan])}`,
+    );
+    return plan;
+  }
+
+  /** Whether it is proven that a running node has every write of another. @throws Failure, Cancelled */
+  async covers(nodeId: string, otherId: string): Promise<boolean> {
+    await this.#readRunning(0);
+    const judge = (): { covers: boolean } | { question: Question } => {
+      const order = new CopyOrder(this.#facts());
+      const covers = order.covers(this.member(nodeId), this.member(otherId));
+      return order.question ? { question: order.question } : { covers };
+    };
+    return (await this.#answering<{ covers: boolean }>(judge, {})).covers;
+  }
+
+  async #answering<T extends object>(
+    judge: () => T | { readonly question: Question },
+    options: ReadOptions,
+  ): Promise<T> {
     for (;;) {
       throwIfCancelled(this.operation.signal);
-      const decision = decide(this.#facts(), action);
-      if (!('question' in decision)) {
-        this.monitor.log.debug(
-          `newest copy: ${JSON.stringify([action, this.#facts(), [...this.#answers], decision])}`,
-        );
-        return decision;
-      }
-      const { question } = decision;
+      const result = judge();
+      if (!('question' in result)) return result;
+      const { question } = result;
       if (question.about === 'details') await this.#readDetails(this.node(question.node), options);
-      else this.#answers.set(keyOf(question), await this.#compare(question, options));
+      else this.#answers.set(keyOf(question), await this.#answer(question, options));
     }
   }
 
@@ -147,7 +185,9 @@ export class ShardReader {
         const info = await this.#infoOf(node);
         if (info) this.#infos.set(node.id, info);
         this.#members.set(node.id, memberOf(this.topology, node, info));
-        if (performance.now() > end || !this.#isCatchingUp(node.id)) return;
+        const isCatchingUp = this.#isCatchingUp(node.id);
+        this.#update(node.id, { isCatchingUp });
+        if (performance.now() > end || !isCatchingUp) return;
       }
     };
     await settleAll(nodes.filter((node) => observedRole(node) === 'master').map(read));
@@ -220,38 +260,56 @@ export class ShardReader {
     return getOrCreate(this.#examined, node.id, () => examine(this.monitor, this.topology, node));
   }
 
-  async #readDetails(node: NodeSnapshot, { unsaved = [] }: ReadOptions): Promise<void> {
-    const examined = await this.#examine(node);
+  async #readDetails(node: NodeSnapshot, { unsaved = [], isUrgent }: ReadOptions): Promise<void> {
+    const { monitor, topology } = this;
+    const member = this.member(node.id);
+    if (isUrgent) {
+      const links = [...member.copy.links, ...(this.#links.get(node.id) ?? [])];
+      const known = this.#stopped.get(node.id) ?? { copy: { ...member.copy, links, hints: NO_HINTS } };
+      return this.#update(node.id, known);
+    }
+    const shown = text('Reading the data of {0}', node.name);
+    const examined = await reportingWait(this.operation.step, shown, () => this.#examine(node));
+    this.#notes ??= monitor.connect().then(readStopNotes);
+    const note = (await this.#notes).find((one) => one.node === node.id);
     const info = this.#infos.get(node.id);
-    const change = info
-      ? { copy: { ...this.member(node.id).copy, details: detailsOfRunning(info, examined) } }
-      : await stoppedMember(
-          this.monitor,
-          this.topology,
-          node,
-          examined,
-          await this.#readRecords(),
-          unsaved.includes(node.id),
-        );
+    const recorded = {
+      records: info ? [] : await this.#readRecords(),
+      note,
+      isUnsaved: unsaved.includes(node.id),
+    };
+    const read = info
+      ? { copy: runningCopy(info, { ...examined, note }) }
+      : await stoppedMember(monitor, topology, node, examined, recorded);
+    const farewell = examined.history?.farewell;
+    const infoAt = (address: string) => this.#infos.get(idOfAddress(topology, address));
+    const links = [...read.copy.links, ...(farewell ? linksOfFarewell(farewell, infoAt) : [])];
+    const change = { ...read, copy: { ...read.copy, links } };
+    this.#links.set(node.id, links);
+    if (!info) this.#stopped.set(node.id, change);
     this.#update(node.id, change);
   }
 
-  async #compare(
-    question: Exclude<Question, { about: 'details' }>,
-    { isUrgent }: ReadOptions,
-  ): Promise<boolean> {
-    const node = this.node(question.node);
-    const other = this.node(question.of);
-    const info = this.#infos.get(other.id);
-    const isSlow = question.about === 'commands' || !info || keysIn(info) > URGENT_KEYS;
-    if ((isUrgent && isSlow) || this.#isCatchingUp(node.id)) return false;
+  async #answer(question: Comparison, { isUrgent }: ReadOptions): Promise<boolean> {
+    const ids = [question.node, question.of];
+    const versions = ids.map((id) => this.#infos.get(id)).map((info) => info && versionOf(info));
+    const key = [keyOf(question), ...versions].join();
+    if (!this.#compared.has(key) && !isUrgent && !ids.some((id) => this.member(id).isCatchingUp))
+      this.#compared.set(key, await this.#compare(question));
+    return this.#compared.get(key) ?? false;
+  }
+
+  async #compare({ about, node: nodeId, of }: Comparison): Promise<boolean> {
+    const node = this.node(nodeId);
+    const other = this.node(of);
+    const { signal } = this.operation;
     try {
-      if (question.about === 'commands')
+      if (about === 'commands')
         return hasLastCommands(await this.#commandsOf(node), await this.#commandsOf(other));
       this.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
-      return await this.#withKeys(node, (a) =>
-        this.#withKeys(other, (b) => hasKeysOf(a, b, this.operation.signal)),
-      );
+      const compare = async (a: Server | undefined, b: Server | undefined): Promise<boolean> =>
+        about === 'equal' ? haveSameContents(a, b, signal) : (await countOwnKeys(b, a, signal, 1)) === 0;
+      return await this.#withKeys(node, (a) => this.#withKeys(other, (b) => compare(a, b)));
     } catch (error) {
       if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
       this.monitor.log.warn(`${node.name} could not be compared with ${other.name}: ${errorMessage(error)}`);
@@ -260,7 +318,7 @@ export class ShardReader {
   }
 
   async #commandsOf(node: NodeSnapshot): Promise<string> {
-    const path = (await this.#examine(node)).files?.lastPart;
+    const path = (await this.#examine(node)).files?.parts.at(-1)?.path;
     const file = path
       ? await readFile(await this.monitor.connect(), containerOf(node).id, path, this.operation.signal)
       : undefined;

@@ -1,28 +1,34 @@
-import type { NodeSnapshot } from './snapshot';
-import { type Text, text } from './text';
-import { keysOf } from './topology';
+/** The proofs, for plans and findings that have only the nodes' last replies. */
 
-/**
- * Whether replication ids and offsets prove that a node has every write of another one. Offsets alone prove nothing:
- * a server that restarts begins a new history.
- */
-export function hasAllWritesOf(node: NodeSnapshot, other: NodeSnapshot): boolean {
-  if (node.answer.kind !== 'data' || other.answer.kind !== 'data') return false;
-  if (keysOf(other) === 0) return true;
-  const own = node.answer.replication;
-  const its = other.answer.replication;
-  // A replica only seems to be ahead of its master, if it was asked a moment later.
-  if (its.replicationId === own.replicationId)
-    return its.offset <= own.offset || (its.role === 'replica' && own.role === 'master');
-  // A node that was promoted, or started from a snapshot, has a new id, but no writes of its own until its offset grows.
-  if (its.former && its.offset < its.former.until) {
-    if (its.former.id === own.replicationId) return its.offset <= own.offset;
-    if (its.former.id === own.former?.id) return its.offset < own.former.until;
-  }
-  return its.replicationId === own.former?.id && its.offset < own.former.until;
+import type { NodeSnapshot } from '../snapshot';
+import { type Text, text } from '../text';
+import { keysOf } from '../topology';
+import { descendsFrom, isLevelWith } from './proofs';
+import { copyInReply } from './running-copy';
+
+function holds(
+  proof: typeof descendsFrom,
+  { answer: own }: NodeSnapshot,
+  { answer: its }: NodeSnapshot,
+): boolean {
+  if (own.kind !== 'data' || its.kind !== 'data') return false;
+  const a = copyInReply(own.server, own.replication);
+  const b = copyInReply(its.server, its.replication);
+  // Only a replica can seem to be ahead of a master without being so.
+  const reaches = its.replication.role === 'master' ? [...a.endsAt, ...a.reaches.slice(1)] : a.reaches;
+  return proof({ ...a, reaches }, b, [...a.links, ...b.links]);
 }
 
-/** Whether a replica still heard from their common master when the other had restarted, never to connect again. */
+/** Whether replication ids and offsets prove that a node has every write of another one, deletions included. */
+export const hasAllWritesOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
+  holds(descendsFrom, node, other);
+
+/** Whether `other` certainly loses no key by copying `node`. If it has none, it may get back keys that it has deleted. */
+export const hasAllKeysOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
+  hasAllWritesOf(node, other) ||
+  (node.answer.kind === 'data' && other.answer.kind === 'data' && keysOf(other) === 0);
+
+/** A hint: whether a replica still heard from their common master when the other had restarted, never to connect again. */
 export function wasLinkedLater({ answer: own }: NodeSnapshot, { answer: its }: NodeSnapshot): boolean {
   if (own.kind !== 'data' || its.kind !== 'data') return false;
   const a = own.replication;
@@ -37,9 +43,9 @@ export function wasLinkedLater({ answer: own }: NodeSnapshot, { answer: its }: N
 /** The `master_link_down_since_seconds` of a replica that has not been connected since it started. */
 const NEVER_LINKED = -1;
 
-/** Whether one of two nodes has all writes of the other, so that it is known which is ahead. */
+/** Whether it is known which of two nodes is further along in their replication stream. */
 export const areComparable = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
-  hasAllWritesOf(a, b) || hasAllWritesOf(b, a);
+  holds(isLevelWith, a, b) || holds(isLevelWith, b, a);
 
 /** Whether two nodes have ever been in the same replication stream, as far as they remember. */
 export function shareHistory(a: Pick<NodeSnapshot, 'answer'>, b: Pick<NodeSnapshot, 'answer'>): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { snapshotPosition } from '../../../src/domain/newest-copy/copies';
+import { hasLastCommands, snapshotPosition } from '../../../src/domain/copies/file-contents';
 
 const HISTORY = 'a'.repeat(40);
 
@@ -25,4 +25,28 @@ test('a snapshot of a server without replicas has no position', () => {
   expect(
     snapshotPosition(Buffer.from('REDIS0012\xfa\x09redis-ver\x058.0.0\xfe\x00', 'latin1')),
   ).toBeUndefined();
+});
+
+const commands = (from: number, to: number) =>
+  Array.from({ length: to - from }, (_, i) => `*2\r\n$4\r\nINCR\r\n$8\r\ncount:${from + i}\r\n`).join('');
+
+test.each([
+  ['more', commands(120, 201), true],
+  ['the same', commands(120, 200), true],
+  [
+    'the same, around a restart',
+    `${commands(120, 198)}*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n${commands(198, 200)}`,
+    true,
+  ],
+  ['less', commands(120, 199), false],
+  ['only what came later', commands(200, 300), false],
+])('an append-only file that has %s', (_, file, expected) => {
+  expect(hasLastCommands(file, commands(100, 200))).toBe(expected);
+});
+
+test('the end of a file tells nothing if it occurs twice, in either file', () => {
+  const end = commands(100, 200);
+  expect(hasLastCommands(end + end, end)).toBe(false);
+  expect(hasLastCommands(end, end + commands(1, 2) + end)).toBe(false);
+  expect(hasLastCommands(end, '')).toBe(false);
 });

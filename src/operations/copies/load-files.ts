@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { inspectContainer } from '../../docker/containers/containers';
 import type { Engine } from '../../docker/engine';
 import { copyFile, putFiles } from '../../docker/files/files';
+import type { DataFiles } from '../../domain/copies/examined-copy';
 import { configWord } from '../../domain/quoting';
 import { loadFailure } from '../../domain/rdb/load-failure';
 import { randomPassword } from '../../domain/secrets';
@@ -12,7 +13,6 @@ import { containerOf } from '../../domain/topology';
 import type { Startup } from '../../monitor/discovery/startup';
 import { REPLAY_LINES } from '../backup/replay';
 import { startTemporaryServer, type TemporaryServer } from '../temporary-server';
-import type { DataFiles } from './data-files';
 
 const FOLDER = '/loaded';
 
@@ -37,7 +37,7 @@ export async function loadFiles(
   const appendOnly = [
     ...REPLAY_LINES,
     `appendfilename ${configWord(posix.basename(appendOnlyManifest, '.manifest'))}`,
-    ...(files.path === files.lastPart ? [] : [`appenddirname ${name}`]),
+    ...(files.path === files.parts[0]?.path ? [] : [`appenddirname ${name}`]),
   ];
   const lines = [
     `requirepass ${password}`,

@@ -2,10 +2,14 @@
 
 import { inspectContainer } from '../../docker/containers/containers';
 import { readLogTail } from '../../docker/containers/logs';
+import { lastOf } from '../../domain/config/directives';
+import { type Copy, UNKNOWN_COPY } from '../../domain/copies/copy';
+import { type DataFiles, stoppedCopy } from '../../domain/copies/examined-copy';
+import { hasUnnamedSync, historyIn, type LoggedHistory } from '../../domain/copies/read-log';
+import { copyInMemory } from '../../domain/copies/running-copy';
+import type { StopNote } from '../../domain/copies/stop-note';
 import { errorMessage, Failure } from '../../domain/failure';
-import { copyInMemory, isUnchanged, UNKNOWN_COPY } from '../../domain/newest-copy/copies';
-import { type DataHistory, historyIn } from '../../domain/newest-copy/data-history';
-import type { Copy, CopyDetails, Member } from '../../domain/newest-copy/shard';
+import type { Member } from '../../domain/newest-copy/shard';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { TakeDownRecord } from '../../domain/take-down/records';
 import { containerOf, isUp, masterOf, nodeAt, serversBeside } from '../../domain/topology';
@@ -13,12 +17,12 @@ import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import type { Info } from '../node-state';
 import { hasSyncSnapshot, LOG_LINES } from '../sync-snapshot';
-import { type DataFiles, findDataFiles } from './data-files';
+import { findDataFiles, findSnapshot } from './data-files';
 
 export interface Examined {
   readonly startup: Startup;
   readonly files: DataFiles | undefined;
-  readonly history: DataHistory | undefined;
+  readonly history: LoggedHistory | undefined;
   /** Whether its configuration tells where its files would be. */
   readonly isLocated: boolean;
 }
@@ -26,6 +30,10 @@ export interface Examined {
 /** The id of the node at an address, or else that address. */
 export const idAt = (topology: TopologySnapshot, host: string, port: number): string =>
   nodeAt(topology, host, port)?.id ?? `${host}:${port}`;
+
+/** @param address as `host:port` */
+export const idOfAddress = (topology: TopologySnapshot, address: string): string =>
+  idAt(topology, address.replace(/:\d+$/, ''), Number(address.split(':').at(-1)));
 
 /** @param info its reply to INFO ALL, if it gave one */
 export function memberOf(topology: TopologySnapshot, node: NodeSnapshot, info: Info | undefined): Member {
@@ -70,7 +78,14 @@ export async function examine(
     found === 'unknown' || (found && (await hasSyncSnapshot(monitor, { node, topology }, startup)))
       ? undefined
       : found;
-  const history = historyIn(log, (host, port) => idAt(topology, host, port));
+  const snapshot =
+    files?.kind === 'aof' && hasUnnamedSync(log)
+      ? await findSnapshot(engine, id, startup.snapshotFile).catch(unknown)
+      : undefined;
+  // What is in the log may be from an earlier start, with other settings.
+  const history = logsNotices(startup)
+    ? historyIn(log, snapshot === 'unknown' ? undefined : snapshot?.position)
+    : undefined;
   return {
     startup,
     files,
@@ -79,28 +94,27 @@ export async function examine(
   };
 }
 
-export function detailsOfRunning(info: Info, { files, history }: Examined): CopyDetails {
-  const isAppendOnly = files?.kind === 'aof' && info.get('aof_enabled') === '1';
-  const isWritten = isAppendOnly
-    ? info.get('aof_buffer_length') === '0' &&
-      info.get('aof_rewrite_in_progress') === '0' &&
-      info.get('aof_rewrite_scheduled') === '0'
-    : isUnchanged(info) && history !== undefined && (history.sync?.at ?? 0) <= (files?.changedAt ?? 0);
-  return {
-    history,
-    changedAt: isWritten ? files?.changedAt : undefined,
-    isAppendOnly: isAppendOnly && isWritten,
-  };
+function logsNotices({ directives }: Startup): boolean {
+  const [level = 'notice'] = lastOf('loglevel', directives) ?? [];
+  const [file = ''] = lastOf('logfile', directives) ?? [];
+  return !/^(warning|nothing)$/i.test(level) && (file === '' || /^\/(dev|proc)\//.test(file));
 }
 
-/** @param isUnsaved whether its files are known to lack writes @throws Failure */
+/** What we know of a stopped node from our own operations. */
+interface Recorded {
+  readonly records: readonly TakeDownRecord[];
+  readonly note: StopNote | undefined;
+  /** Whether its files are known to lack writes. */
+  readonly isUnsaved: boolean;
+}
+
+/** @throws Failure */
 export async function stoppedMember(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   { startup, files, history, isLocated }: Examined,
-  records: readonly TakeDownRecord[],
-  isUnsaved: boolean,
+  { records, note, isUnsaved }: Recorded,
 ): Promise<Member> {
   const container = containerOf(node);
   const { State } = await inspectContainer(await monitor.connect(), container.id);
@@ -114,25 +128,32 @@ export async function stoppedMember(
   const isTurnedOff = files?.kind === 'aof' && monitor.hadAppendOnlyFile(container.id) === false;
   const saved =
     history?.saved ?? (exit === 'clean' && startup.persistence ? [startup.persistence] : undefined);
-  const position = files?.position ? [files.position] : [];
-  const copy: Copy = {
-    kind: isUnsaved || stop?.isUnsaved || isTurnedOff ? 'stale' : kindOf(files, isLocated, saved),
-    content: files?.content ?? (isLocated ? 'blank' : 'unknown'),
-    reaches: position,
-    endsAt: position,
-    details: { history, changedAt: files?.changedAt, isAppendOnly: files?.kind === 'aof' },
-  };
+  const kind = isUnsaved || stop?.isUnsaved || isTurnedOff ? 'stale' : kindOf(files, isLocated, saved);
+  const exitedAt = Math.max(1, Date.parse(State.FinishedAt) || 0);
   const configured = startup.mayFollow && idAt(topology, startup.mayFollow.ip, startup.mayFollow.port);
+  const lastSource = history?.source && idOfAddress(topology, history.source);
   // A script that we cannot read will most likely do what it did last time.
-  const follows = configured ?? (isLocated || history?.isMaster ? undefined : history?.sync?.source);
-  const wasMaster = history?.isMaster ?? (stop !== undefined || follows === undefined);
+  const follows = configured ?? (isLocated || history?.isMaster ? undefined : lastSource);
+  const lastStop = isNew || note?.startedAt === State.StartedAt ? note : undefined;
+  const wasMaster = history?.isMaster ?? lastStop?.wasMaster ?? (stop !== undefined || follows === undefined);
+
+  const read = stoppedCopy(
+    { kind, at: exitedAt, wasMaster, wasEmptied: lastStop?.wasEmptied },
+    { files, history, note },
+  );
+  const copy: Copy = {
+    ...read,
+    content: !files && isLocated ? 'blank' : read.content,
+    isWritableReplica: !wasMaster && lastOf('replica-read-only', startup.directives)?.[0] === 'no',
+  };
   return {
     id: node.id,
     state: 'stopped',
     copy,
     follows,
     exit,
-    masterUntil: wasMaster ? Math.max(1, Date.parse(State.FinishedAt) || 0) : undefined,
+    masterUntil: wasMaster ? exitedAt : undefined,
+    killedAt: lastStop?.killedAt,
     hasConfigFile: startup.configFile !== undefined,
     isGivenUp: own.some(({ kind }) => kind === 'consent'),
   };

@@ -1,0 +1,68 @@
+/** Keeps the notes of domain/copies/stop-note.ts in the labels of empty volumes. Earlier releases ignore them. */
+
+import { createHash } from 'node:crypto';
+import type { StopNote } from '../../domain/copies/stop-note';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { isRecord, parseJson } from '../../domain/util/json';
+import { listAllContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { LABEL, writeTopologyLabels } from '../labels';
+import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+
+const volumeOf = ({ node }: StopNote): string =>
+  `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
+
+/** Replaces the earlier note about that node. @throws Failure */
+export async function writeStopNote(
+  engine: Engine,
+  { id: topology, name, file, origin }: TopologySnapshot,
+  note: StopNote,
+): Promise<void> {
+  await removeVolume(engine, volumeOf(note));
+  const labels = {
+    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    [LABEL.takeDown]: JSON.stringify({ kind: 'position', ...note }),
+  };
+  await createVolume(engine, { name: volumeOf(note), labels });
+}
+
+/** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
+export async function readStopNotes(engine: Engine): Promise<StopNote[]> {
+  const volumes = await listTakeDownVolumes(engine);
+  return volumes.map(({ labels }) => parseJson(labels[LABEL.takeDown])).filter(isStopNote);
+}
+
+/**
+ * Removes the notes about these nodes of discovered topologies, and about the user's containers that are gone. Those about our
+ * own nodes go with their topology.
+ * @throws Failure
+ */
+export async function forgetStopNotes(engine: Engine, nodeIds: readonly string[]): Promise<void> {
+  const notes = (await listTakeDownVolumes(engine))
+    .filter(({ labels }) => labels[LABEL.topology] === undefined)
+    .map(({ labels }) => parseJson(labels[LABEL.takeDown]))
+    .filter(isStopNote);
+  const rows = notes.length > 0 ? await listAllContainers(engine) : [];
+  for (const note of notes)
+    if (nodeIds.includes(note.node) || !rows.some(({ facts }) => facts.id === note.container))
+      await removeVolume(engine, volumeOf(note));
+}
+
+const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.every(isOne);
+
+const isPosition = (value: unknown): boolean =>
+  isRecord(value) && typeof value.replicationId === 'string' && typeof value.offset === 'number';
+
+/** Anyone can write labels. */
+function isStopNote(value: unknown): value is StopNote {
+  return (
+    isRecord(value) &&
+    value.kind === 'position' &&
+    typeof value.node === 'string' &&
+    [value.reaches, value.endsAt].every((list) => isListOf(list, isPosition)) &&
+    isListOf(value.links, (link) => isRecord(link) && isPosition(link.from) && isPosition(link.to)) &&
+    isListOf(value.parts, isRecord) &&
+    (value.killedAt === undefined || isPosition(value.killedAt))
+  );
+}

@@ -1,0 +1,65 @@
+/** What is known of one node's data. Times are in ms since 1970. */
+
+/** A point in a replication stream. */
+export interface Position {
+  readonly replicationId: string;
+  /** In bytes. */
+  readonly offset: number;
+}
+
+/** After the last write of a stream, wherever that is. Unlike Infinity, it survives JSON. */
+export const endOf = (replicationId: string): Position => ({
+  replicationId,
+  offset: Number.MAX_SAFE_INTEGER,
+});
+
+/** Whoever has reached `from` has every write up to `to` as well. That stays true, whichever node has told it. */
+export interface Link {
+  readonly from: Position;
+  readonly to: Position;
+}
+
+export const linksFrom = (from: Position, positions: readonly Position[]): Link[] =>
+  positions.map((to) => ({ from, to }));
+
+/** Where a copy lies in replication streams. */
+export interface Bounds {
+  /** It has every write up to each of these. */
+  readonly reaches: readonly Position[];
+  /** It has no write after any of these. */
+  readonly endsAt: readonly Position[];
+}
+
+export const NO_BOUNDS: Bounds = { reaches: [], endsAt: [] };
+
+/** The data of a node: in its memory while it runs, and otherwise what it would load from disk. */
+export interface Copy extends Bounds {
+  /**
+   * `whole`: all that the server has, or had when it exited. `cutShort`: the append-only file of a killed server, which
+   * may lack its last writes. `stale`: whatever it saved earlier, if anything.
+   */
+  readonly kind: 'whole' | 'cutShort' | 'stale';
+  /** `blank`: it has never had a key. `empty`: its keys may have been deleted. */
+  readonly content: 'blank' | 'empty' | 'keys' | 'unknown';
+  readonly links: readonly Link[];
+  /** Its server runs, and continues an earlier stream, as after a promotion. */
+  readonly hasFormerStream?: boolean;
+  /** With `replica-read-only no`, clients can write to a replica, and no offset counts that. */
+  readonly isWritableReplica?: boolean;
+  /** Undefined until its log and its files have been read, which can add bounds and links too. */
+  readonly hints?: Hints | undefined;
+}
+
+/** What suggests which of two copies is the later one, but proves nothing. */
+export interface Hints {
+  /** It got no write after this. */
+  readonly changedAt: number | undefined;
+  /** Whether it got one then. A snapshot or a rewrite may be from long after the last write. */
+  readonly isTimeOfWrite: boolean;
+  /** When it last heard from a master, unless it has been one since. */
+  readonly linkedUntil: number | undefined;
+  readonly isAppendOnly: boolean;
+  readonly hasReplicated: boolean;
+}
+
+export const UNKNOWN_COPY: Copy = { ...NO_BOUNDS, kind: 'stale', content: 'unknown', links: [] };

@@ -1,0 +1,90 @@
+/**
+ * Where a server's data came from, according to its log. Bounds and links follow from the order of the lines alone. The
+ * messages are in Redis' replication.c and server.c, and Valkey has the same with "primary".
+ */
+
+import { type Bounds, endOf, type Link, linksFrom, NO_BOUNDS, type Position } from './copy';
+
+export type FileKind = 'aof' | 'rdb';
+
+/** Times are in ms since 1970. */
+export type DataEvent =
+  | { readonly kind: 'started'; readonly loaded: FileKind | undefined }
+  | { readonly kind: 'exited'; readonly at: number; readonly saved: readonly FileKind[] }
+  /** A master begins a stream for its first replica. A promoted replica continues its `former` one. */
+  | { readonly kind: 'leads'; readonly stream: string; readonly former?: Position | undefined }
+  /** It accepts writes that are part of no stream. */
+  | { readonly kind: 'writable' }
+  /** It has dropped its data for a full synchronization. */
+  | { readonly kind: 'replaced' }
+  /** It has asked to continue at this position, which is therefore exactly where it is. */
+  | { readonly kind: 'asked'; readonly position: Position }
+  /** It follows a stream from here on. The log of a full synchronization does not always say which. */
+  | { readonly kind: 'synced'; readonly position: Position | undefined }
+  /** The stream that it has just joined goes on under another id. */
+  | { readonly kind: 'renamed'; readonly stream: string }
+  | { readonly kind: 'unlinked'; readonly at: number };
+
+/** The bounds are those of the data in its memory, at the end of the log. */
+export interface DataHistory extends Bounds {
+  readonly links: readonly Link[];
+  /** The bounds of what it loaded at its last start. */
+  readonly loaded: Bounds;
+  /** The files that it completed as it exited. Undefined if it is running or was killed. */
+  readonly saved?: readonly FileKind[] | undefined;
+  /** When it last heard from a master, unless it has been one since. Infinity if it still does, or did when it was killed. */
+  readonly linkedUntil?: number | undefined;
+  readonly hasReplicated?: boolean;
+}
+
+export const NO_HISTORY: DataHistory = { ...NO_BOUNDS, links: [], loaded: NO_BOUNDS };
+
+export function afterEvent(history: DataHistory, event: DataEvent): DataHistory {
+  const { reaches, endsAt, links, saved, linkedUntil } = history;
+  const isLinked = linkedUntil === Number.POSITIVE_INFINITY;
+  switch (event.kind) {
+    case 'started': {
+      const isWhole = event.loaded !== undefined && saved?.includes(event.loaded) === true;
+      // A killed server's append-only file may lack writes, but has no others.
+      const isCutShort = event.loaded === 'aof' && saved === undefined;
+      const loaded = { reaches: isWhole ? reaches : [], endsAt: isWhole || isCutShort ? endsAt : [] };
+      const until = loaded.endsAt.length > 0 && !isLinked ? linkedUntil : undefined;
+      return { ...history, ...loaded, loaded, saved: undefined, linkedUntil: until };
+    }
+    case 'exited':
+      return { ...history, saved: event.saved, linkedUntil: isLinked ? event.at : linkedUntil };
+    case 'leads': {
+      const { stream, former } = event;
+      const begin = { replicationId: stream, offset: former?.offset ?? 0 };
+      return {
+        ...history,
+        linkedUntil: undefined,
+        reaches: [endOf(stream)],
+        endsAt: [endOf(stream)],
+        links: [...links, ...linksFrom(begin, [...reaches, ...(former ? [former] : [])])],
+      };
+    }
+    case 'writable':
+      return { ...history, endsAt: [], linkedUntil: undefined };
+    case 'replaced':
+      return { ...history, ...NO_BOUNDS, linkedUntil: undefined };
+    case 'asked':
+      // For a former master, this tells where its stream has ended.
+      return { ...history, links: [...links, ...linksFrom(event.position, reaches)] };
+    case 'synced': {
+      const { position } = event;
+      const linked = { hasReplicated: true, linkedUntil: Number.POSITIVE_INFINITY };
+      const bounds = position && { reaches: [position], endsAt: [endOf(position.replicationId)] };
+      return { ...history, ...(bounds ?? NO_BOUNDS), ...linked };
+    }
+    case 'renamed': {
+      const [former] = reaches;
+      if (!former) return history;
+      const position = { replicationId: event.stream, offset: former.offset };
+      const renamed = afterEvent(history, { kind: 'synced', position });
+      return { ...renamed, links: [...links, { from: position, to: former }] };
+    }
+    case 'unlinked':
+      return isLinked ? { ...history, linkedUntil: event.at } : history;
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * What proves that one copy of the data has every write of another. A proof cannot be wrong, and nothing else lets a copy be
+ * dropped without a backup. There are three kinds; the functions named here are in Redis' replication.c and rdb.c.
+ *
+ * 1. **A replication id and offset.** A stream has one author, because a server takes a new random id whenever it starts as
+ *    master or is promoted (`changeReplicationId`, `shiftReplicationId`), and replicas only pass its bytes on
+ *    (`replicationFeedSlaves`). So whoever has reached an offset has all writes before it. Redis relies on just that to
+ *    skip a full synchronization (`masterTryPartialResynchronization`). The position comes from INFO (running-copy.ts),
+ *    from a snapshot (file-contents.ts), or from our note of a stop (stop-note.ts).
+ * 2. **No writes of its own.** A node that has not been writable since it copied a master has nothing beyond the end of that
+ *    master's stream. The master itself has all of that stream only as long as it has lost no data, so the replica may
+ *    still be the newer one. Each side is shown by the order of the lines in its own log (data-history.ts).
+ * 3. **Equal contents** (operations/keys/compare-contents.ts). Dropping one of two equal copies changes nothing.
+ */
+
+import type { Copy, Link, Position } from './copy';
+
+const isAtOrAfter = (at: Position, position: Position): boolean =>
+  at.replicationId === position.replicationId && at.offset >= position.offset;
+
+/** Whether a copy has every write up to a position. @param links those of all nodes that are known */
+export function hasReached({ reaches }: Copy, position: Position, links: readonly Link[]): boolean {
+  // A set visits what is added to it meanwhile.
+  const reached = new Set(reaches);
+  for (const at of reached) {
+    if (isAtOrAfter(at, position)) return true;
+    for (const { from, to } of links) if (isAtOrAfter(at, from)) reached.add(to);
+  }
+  return false;
+}
+
+/** Whether `a` has all that `b` has received or written as part of a replication stream. */
+export const isLevelWith = (a: Copy, b: Copy, links: readonly Link[]): boolean =>
+  b.content === 'blank' || b.endsAt.some((end) => hasReached(a, end, links));
+
+/** Whether the first two kinds of proof show that `a` has every write of `b`. "No" can also mean that nothing tells. */
+export const descendsFrom = (a: Copy, b: Copy, links: readonly Link[]): boolean =>
+  b.content === 'blank' || (!b.isWritableReplica && isLevelWith(a, b, links));

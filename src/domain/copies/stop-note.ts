@@ -1,0 +1,101 @@
+/**
+ * An append-only file has no replication id, and a server forgets its former ids when it exits. So we note both when we stop
+ * or kill a node. docker/records/stop-notes.ts stores that.
+ */
+
+import { type Bounds, endOf, type Link, linksFrom, NO_BOUNDS, type Position } from './copy';
+import { appendsNow, copyInMemory, withLoaded } from './running-copy';
+
+/** A part of an append-only file. */
+export interface FilePart {
+  readonly path: string;
+  readonly bytes: number;
+  /** In ms since 1970. */
+  readonly changedAt: number;
+}
+
+export interface StopNote extends Bounds {
+  readonly node: string;
+  readonly container: string;
+  /** When that had been started. If it has been started again since, only the bounds and links are still of use. */
+  readonly startedAt: string;
+  readonly wasMaster: boolean;
+  /** It had no keys, which may have been deleted. Its snapshot looks like that of a server that never had any. */
+  readonly wasEmptied: boolean;
+  readonly links: readonly Link[];
+  /** The append-only file that the bounds describe. Empty if there is none. */
+  readonly parts: readonly FilePart[];
+  /** For a master that we have killed: how far it had got a moment before. */
+  readonly killedAt?: Position | undefined;
+}
+
+/** A label has room for more, but an outdated copy is rarely older than this many restarts and failovers. */
+const REMEMBERED = 30;
+
+const isSamePart = (a: FilePart | undefined, b: FilePart | undefined): boolean =>
+  a !== undefined && a.path === b?.path && a.bytes === b.bytes && a.changedAt === b.changedAt;
+
+const isUnchangedSince = ({ parts: noted }: StopNote, parts: readonly FilePart[]): boolean =>
+  noted.length > 0 && noted.length === parts.length && noted.every((part, i) => isSamePart(part, parts[i]));
+
+/**
+ * What a note still proves of an append-only file. A server changes its data only by appending to that file. Before it can
+ * load other data, as in a full synchronization, it has to write a new base part (aof.c, `startAppendOnly`).
+ */
+export function boundsByNote(note: StopNote | undefined, parts: readonly FilePart[]): Bounds {
+  if (!note) return NO_BOUNDS;
+  if (isUnchangedSince(note, parts)) return note;
+  const hasGrown =
+    note.parts.length > 1 &&
+    isSamePart(note.parts[0], parts[0]) &&
+    note.parts.every(({ path, bytes }, i) => path === parts[i]?.path && bytes <= parts[i].bytes);
+  return hasGrown ? { reaches: note.reaches, endsAt: [] } : NO_BOUNDS;
+}
+
+export interface Stopped {
+  /** Its last reply to INFO ALL. */
+  readonly info: ReadonlyMap<string, string>;
+  /** Its append-only file, after it has exited. */
+  readonly parts: readonly FilePart[];
+  readonly isKilled: boolean;
+  readonly earlier: StopNote | undefined;
+}
+
+export function noteOfStop({
+  info,
+  parts,
+  isKilled,
+  earlier,
+}: Stopped): Omit<StopNote, 'node' | 'container' | 'startedAt'> {
+  const inMemory = copyInMemory(info);
+  const [position] = inMemory.endsAt;
+  const isMaster = info.get('role') === 'master';
+  const kept = appendsNow(info) ? boundsByNote(earlier, parts) : NO_BOUNDS;
+  const copy = withLoaded(inMemory, info, kept);
+  const links = [...(earlier?.links ?? []), ...copy.links];
+
+  const buffered = Number(info.get('aof_buffer_length'));
+  // A server does not count the base part that it creates at its very first start.
+  const uncounted = info.get('aof_base_size') === '0' && parts.length > 1 ? (parts[0]?.bytes ?? 0) : 0;
+  const expected = Number(info.get('aof_current_size')) + buffered + uncounted;
+  const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+  const hasAll = appendsNow(info) && bytes >= expected;
+  // Nothing was written between its reply and its exit.
+  const isExact = hasAll && bytes === expected;
+  // A killed master may have sent writes that had not reached its file.
+  const isLast = isExact && isMaster && !isKilled && position !== undefined;
+  if (isLast) links.push(...linksFrom(position, [endOf(position.replicationId)]));
+  const earlierStreams = copy.reaches.filter(
+    ({ replicationId }) => replicationId !== position?.replicationId,
+  );
+  const reaches = [...(position ? [position] : []), ...earlierStreams];
+  return {
+    reaches: hasAll ? reaches.slice(0, REMEMBERED) : [],
+    endsAt: isExact && !copy.isWritableReplica ? copy.endsAt.slice(0, REMEMBERED) : [],
+    links: [...new Map(links.map((link) => [JSON.stringify(link), link])).values()].slice(-REMEMBERED),
+    parts,
+    wasMaster: isMaster,
+    wasEmptied: inMemory.content === 'empty',
+    killedAt: isKilled && isMaster ? position : undefined,
+  };
+}

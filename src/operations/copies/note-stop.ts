@@ -1,0 +1,71 @@
+import { inspectContainer } from '../../docker/containers/containers';
+import { readStopNotes, writeStopNote } from '../../docker/records/stop-notes';
+import { noteOfStop } from '../../domain/copies/stop-note';
+import { holdCommands } from '../../domain/failover/failover-plan';
+import { errorMessage, Failure } from '../../domain/failure';
+import { parseInfo } from '../../domain/parse/info';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { containerOf, dataNodes, observedRole, serversBeside } from '../../domain/topology';
+import { readStartup } from '../../monitor/discovery/startup';
+import type { NodeControl } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
+import { isServerTrouble } from '../node-handle';
+import type { Info } from '../node-state';
+import { appendOnlyParts } from './data-files';
+
+/**
+ * Stops or kills a node by calling `end`, and notes where its data lies in its replication stream. A note that cannot be
+ * taken only costs a later start a comparison or a backup, so the node is stopped all the same.
+ * @throws what `end` throws
+ */
+export async function withStopNote(
+  monitor: NodeControl,
+  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
+  how: 'stop' | 'kill',
+  end: () => Promise<void>,
+): Promise<void> {
+  const unnoted = (error: unknown): undefined => {
+    if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
+    monitor.log.warn(`the position of ${node.name} was not noted: ${errorMessage(error)}`);
+  };
+  const isOfUse =
+    node.answer.kind === 'data' &&
+    node.container?.state === 'running' &&
+    dataNodes(topology).length > 1 &&
+    serversBeside(node, topology.nodes).length === 0;
+  const info = isOfUse ? await lastReply(monitor, node, how).catch(unnoted) : undefined;
+  await end();
+  if (info) await note(monitor, topology, node, info, how === 'kill').catch(unnoted);
+}
+
+async function lastReply(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  how: 'stop' | 'kill',
+): Promise<Info | undefined> {
+  // The pause keeps a replica from applying more of its master's writes. That of a master has begun already.
+  const pause = how === 'stop' && observedRole(node) === 'replica' ? holdCommands('pause') : [];
+  const connection = await monitor.connectionTo(node.id);
+  const reply = (await connection.batch([...pause, ['INFO', 'all']], timeLimits.poll)).at(-1);
+  if (reply instanceof Error) throw reply;
+  return parseInfo(String(reply));
+}
+
+async function note(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  info: Info,
+  isKilled: boolean,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { id: container } = containerOf(node);
+  const parts =
+    info.get('aof_enabled') === '1'
+      ? await appendOnlyParts(engine, container, await readStartup(engine, container))
+      : [];
+  const earlier = (await readStopNotes(engine)).find((one) => one.node === node.id);
+  const noted = noteOfStop({ info, parts, isKilled, earlier });
+  const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
+  await writeStopNote(engine, topology, { node: node.id, container, startedAt, ...noted });
+}

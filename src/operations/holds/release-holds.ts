@@ -2,6 +2,7 @@ import { readTakeDownRecords, removeTakeDownRecord } from '../../docker/records/
 import { lastOf } from '../../domain/config/directives';
 import { REWRITE } from '../../domain/failover/failover-plan';
 import { errorMessage } from '../../domain/failure';
+import { someNames } from '../../domain/node-names';
 import { HELD, type Hold } from '../../domain/observed/hold';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
 import { fieldsOf } from '../../domain/parse/sentinel';
@@ -16,6 +17,7 @@ import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../node-handle';
 import { presentValue, provesToHave } from '../node-state';
 import type { Remark } from '../remark';
+import { reportingWait } from '../report-wait';
 import { rest, settleAll } from '../wait';
 
 interface ReleaseOptions {
@@ -38,6 +40,7 @@ export async function releaseHolds(
   { waitMs = 0, replaced = [] }: ReleaseOptions = {},
 ): Promise<Remark[]> {
   const engine = await monitor.connect();
+  let isReported = false;
   for (const end = Date.now() + waitMs; ; await rest(200, NEVER)) {
     const records = await readTakeDownRecords(engine, topologyId);
     if (records.length === 0) return [];
@@ -49,7 +52,7 @@ export async function releaseHolds(
         const node = topology.nodes.find(({ id }) => id === hold.node);
         if (node ? !isUp(node) : topology.missing?.nodes.some(({ id }) => id === hold.node)) return [];
         const stop = stops.find(({ lagging }) => lagging.includes(hold.node));
-        const remark = node && (await release(monitor, topology, node, hold, stop));
+        const remark = node && (await release(monitor, topology, node, hold, stop, operation));
         if (!remark) await removeTakeDownRecord(engine, hold);
         return remark ? [remark] : [];
       }),
@@ -63,6 +66,9 @@ export async function releaseHolds(
       if (!node || isUp(node)) await removeTakeDownRecord(engine, consent);
     }
     if (left.flat().length === 0 || Date.now() >= end || operation.signal.aborted) return left.flat();
+    const held = topology.nodes.filter(({ id }) => left.flat().some(({ node }) => node === id));
+    if (!isReported) operation.step(text('Waiting until {0} may be promoted again', someNames(held)));
+    isReported = true;
   }
 }
 
@@ -94,6 +100,7 @@ async function release(
   node: NodeSnapshot,
   hold: Hold,
   stop: StoppedMaster | undefined,
+  operation: OperationContext,
 ): Promise<Remark | undefined> {
   const setting = `${hold.setting} ${HELD[hold.setting]}`;
   try {
@@ -102,7 +109,7 @@ async function release(
     if (hold.masterName !== undefined) {
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
       if (sentinelsMaster(topology) && !hasPromoted(node))
-        await awaitReconnection(monitor, node, hold.masterName);
+        await awaitReconnection(monitor, node, hold.masterName, operation);
     } else if (!(await mayBePromoted(monitor, topology, node, stop)))
       return { node: node.id, what: staysHeld(node.name, setting) };
     await connection.run(setCommand(hold, hold.value));
@@ -162,10 +169,13 @@ export async function awaitReconnection(
   monitor: NodeControl,
   sentinel: NodeSnapshot,
   masterName: string,
+  { step }: OperationContext,
 ): Promise<void> {
-  const connection = await monitor.connectionTo(sentinel.id);
-  for (const end = Date.now() + RECONNECTED_MS; Date.now() < end; await rest(25, NEVER)) {
-    const master = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
-    if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
-  }
+  await reportingWait(step, text('Waiting for {0} to reconnect to its master', sentinel.name), async () => {
+    const connection = await monitor.connectionTo(sentinel.id);
+    for (const end = Date.now() + RECONNECTED_MS; Date.now() < end; await rest(25, NEVER)) {
+      const master = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
+      if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
+    }
+  });
 }

@@ -17,6 +17,7 @@ import { planSafeStarts, type ShardPlan, type StartOptions } from '../newest-cop
 import { backUpDoubtful } from '../newest-copy/safeguards';
 import { explained, isServerTrouble } from '../node-handle';
 import type { Remark } from '../remark';
+import { reportingWait } from '../report-wait';
 import { rest, settleAll } from '../wait';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type AfterStart, afterFailover, follow, handBack, takeOver } from './roles-at-start';
@@ -156,7 +157,7 @@ class Return {
     }
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
     const resume = isAwaited ? () => releaseHolds(monitor, id, operation) : undefined;
-    if (this.#watched().length > 0) await afterFailover(monitor, id, operation.signal, resume);
+    if (this.#watched().length > 0) await afterFailover(monitor, id, operation, resume);
     this.#plans = await planSafeStarts(monitor, id, this.nodeIds, operation, options);
   }
 
@@ -231,7 +232,11 @@ class Return {
       [...this.first, ...this.voters].includes(id) ||
       this.#afterStart.some(([one]) => one === id);
     const nodes = this.#starting.filter(({ id }) => nodeIds.includes(id) && isAwaited(id));
-    await settleAll(nodes.map((node) => this.#greet(node)));
+    const greet = (node: NodeSnapshot): Promise<void> =>
+      reportingWait(this.operation.step, text('Waiting for {0} to respond', node.name), () =>
+        this.#greet(node),
+      );
+    await settleAll(nodes.map(greet));
     const isFirst = this.first.some((id) => nodeIds.includes(id)) && this.#starting.length > 1;
     if (isFirst && this.topology.origin === 'discovered') await this.#awaitSentinels();
   }
@@ -245,7 +250,7 @@ class Return {
   /** @throws Failure, Cancelled */
   async startReplaced(start: (nodeIds: readonly string[]) => Promise<void>): Promise<void> {
     if (this.#promoted)
-      await withoutMisledSentinels(this.monitor, this.topology.id, this.#promoted, () =>
+      await withoutMisledSentinels(this.monitor, this.topology.id, this.#promoted, this.operation, () =>
         start(this.replaced),
       );
   }
@@ -319,7 +324,7 @@ class Return {
       nodes.map(async (node) => {
         const [view] = node.answer.kind === 'sentinel' ? node.answer.views : [];
         if (!view) return;
-        await awaitReconnection(monitor, node, view.masterName).catch((error: unknown) => {
+        await awaitReconnection(monitor, node, view.masterName, this.operation).catch((error: unknown) => {
           if (!isServerTrouble(error)) throw error;
           monitor.log.warn(`${node.name}: ${errorMessage(error)}`);
         });

@@ -56,6 +56,7 @@ export async function withoutMisledSentinels(
   monitor: NodeControl,
   topologyId: string,
   master: NodeSnapshot,
+  operation: OperationContext,
   start: () => Promise<void>,
 ): Promise<void> {
   const engine = await monitor.connect();
@@ -82,6 +83,8 @@ export async function withoutMisledSentinels(
   };
   try {
     for (const id of pause.sentinels) {
+      // Whoever has taken the lock meanwhile has also removed the record.
+      await operation.proveLock?.();
       await pauseContainer(engine, id);
       paused.push(id);
     }

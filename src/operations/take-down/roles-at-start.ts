@@ -56,7 +56,7 @@ const doubtingSentinel = (now: TopologySnapshot, master: NodeSnapshot): string |
 export function afterFailover(
   monitor: NodeControl,
   topologyId: string,
-  signal: AbortSignal,
+  { signal, step }: OperationContext,
   onChosen?: () => Promise<unknown>,
 ): Promise<TopologySnapshot> {
   let chosenAt: number | undefined;
@@ -69,7 +69,7 @@ export function afterFailover(
     const busy = master ? (isRecent ? doubtingSentinel(now, master) : undefined) : failingOver(now);
     return busy === undefined ? now : new NotYet(`${busy} is failing over`);
   };
-  const options = { signal, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
+  const options = { signal, step, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
   return waitUntil(text('Waiting for the sentinels to finish their failover'), look, options);
 }
 
@@ -116,6 +116,8 @@ export async function takeOver(
   const refused = text('{0} was not started, because its replicas would then lose their data', old.name);
   const found = await waitUntil(refused, look, {
     signal: operation.signal,
+    step: operation.step,
+    shown: text('Waiting until {0} can be promoted', name),
     timeoutMs: FAILED_OVER_MS,
     everyMs: 200,
   });

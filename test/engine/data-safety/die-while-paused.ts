@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readTopology } from '../../../src/app/topologies';
 import { createApplication } from '../../../src/cli/application';
 import { silentLog } from '../../../src/domain/log';
+import { NEVER } from '../../../src/domain/operation-context';
 import { findNodeByName } from '../../../src/domain/topology';
 import { withoutMisledSentinels } from '../../../src/operations/take-down/misled-sentinels';
 
@@ -13,10 +14,16 @@ async function main(): Promise<void> {
   const [, , name = '', master = '', old] = process.argv;
   const app = createApplication({ discovery: true }, silentLog);
   const topology = await readTopology(app, name);
-  await withoutMisledSentinels(app.monitor, topology.id, findNodeByName(topology, master), async () => {
-    if (old) execFileSync('docker', ['start', old]);
-    process.kill(process.pid, 'SIGKILL');
-  });
+  await withoutMisledSentinels(
+    app.monitor,
+    topology.id,
+    findNodeByName(topology, master),
+    { signal: NEVER, step() {} },
+    async () => {
+      if (old) execFileSync('docker', ['start', old]);
+      process.kill(process.pid, 'SIGKILL');
+    },
+  );
 }
 
 void main();

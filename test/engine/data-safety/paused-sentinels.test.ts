@@ -9,6 +9,7 @@ import { Failure } from '../../../src/domain/failure';
 import { text } from '../../../src/domain/text';
 import { withoutMisledSentinels } from '../../../src/operations/take-down/misled-sentinels';
 import { cli, succeed } from '../../fixtures/command-line';
+import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';
 import { forRelease, testRows } from '../../fixtures/variants';
 
@@ -117,10 +118,16 @@ test('a start that fails while the old master is master leaves the sentinels pau
 }, async () => {
   const project = await withMisledSentinel();
   await project.monitor.relist();
-  const failing = withoutMisledSentinels(project.monitor, project.of('b').id, project.node('b'), async () => {
-    await project.docker('start', project.name('a'));
-    throw new Failure(text('Its role could not be set'));
-  });
+  const failing = withoutMisledSentinels(
+    project.monitor,
+    project.of('b').id,
+    project.node('b'),
+    work(),
+    async () => {
+      await project.docker('start', project.name('a'));
+      throw new Failure(text('Its role could not be set'));
+    },
+  );
   await expect(failing).rejects.toThrow('Its role could not be set');
   expect(await stateOf(project, 's')).toBe('paused');
   await succeed('start', project.prefix);

@@ -25,7 +25,7 @@ import {
 } from '../../operations/verify/node-states';
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
-import { resumeLeftSentinels } from './resume-sentinels';
+import { resumeLeftSentinels } from './left-behind';
 
 export { deletedByStopping, type StopOptions } from '../../operations/lifecycle';
 export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';

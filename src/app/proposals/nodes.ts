@@ -8,9 +8,9 @@ import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import { stoppedAs } from '../../operations/copies/read-member';
 import type { Application } from '../application';
+import { releaseLeftHolds, resumeLeftSentinels } from '../lifecycle/left-behind';
 import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';
-import { resumeLeftSentinels } from '../lifecycle/resume-sentinels';
 import { selectContainerNodes } from '../select-node';
 import { keepTopology } from '../temporary/keep-topology';
 import type { Proposal } from './proposal';
@@ -107,7 +107,8 @@ export async function proposeNodeAction(
       // Whoever starts a topology means to use it, whether or not it was running.
       await keepTopology(app, topology, operation);
       const resumed = action === 'start' ? await resumeLeftSentinels(app, topology, operation) : [];
-      const remarks = resumed.map(({ what }) => what);
+      const held = action === 'start' ? await releaseLeftHolds(app, topology, operation) : [];
+      const remarks = [...resumed, ...held].map(({ what }) => what);
       return {
         nodes: [],
         summary: remarks.length > 0 ? text('None of these nodes is stopped.') : summary,

@@ -3,12 +3,18 @@ import { expect, test } from 'vitest';
 import { ensureImages } from '../../lab/images';
 import { planSequence } from '../../search/sequences/plan-sequence';
 import { Programs } from '../../search/sequences/programs';
-import { describeFinding } from '../../search/sequences/result';
 import { runSequence } from '../../search/sequences/run-sequence';
 import { describeSetup, describeStep } from '../../search/sequences/sequence';
 
 /** Seeds of `npm run search -- --sequences` that fail on 1.6.0, with what they stand for. */
 const SEEDS = [
+  {
+    title: 'a start releases the replica of a master that Docker has brought back',
+    seed: 185,
+    setup: 'sentinel of redis:8.8, ours, aof+aof, loglevel warning',
+    steps:
+      '[keys job]; docker stop 1; [keys rewrite job]; stop 0; start 1; election; docker start 0; docker restart 0; start --wait',
+  },
   {
     title: 'append-only files that end with the same commands do not pass for the same data',
     seed: 832,
@@ -34,15 +40,20 @@ const SEEDS = [
     setup: 'sentinel of redis:7.0, ours, aof+aof',
     steps:
       '[keys@3 keys count]; docker kill 1; docker kill 0; start 1; election; [flush rewrite-all]; stop 1; start 0; election; start --wait',
+    // Nothing proves where the file of the killed master ends.
+    expected: ['needlessBackup'],
   },
 ];
 
-for (const { title, seed, setup, steps } of SEEDS)
+for (const { title, seed, setup, steps, expected = [] } of SEEDS)
   test(title, async () => {
     const sequence = planSequence(seed);
     const planned = [describeSetup(sequence.setup), sequence.steps.map(describeStep).join('; ')];
     expect(planned, 'the generator has changed: choose a seed with such steps').toEqual([setup, steps]);
     await ensureImages([sequence.setup.image], () => {});
     const { findings, course } = await runSequence(sequence, new Programs());
-    expect(findings.map(describeFinding), course.join('\n')).toEqual([]);
+    expect(
+      findings.map(({ kind }) => kind),
+      course.join('\n'),
+    ).toEqual(expected);
   });

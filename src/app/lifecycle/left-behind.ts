@@ -1,7 +1,12 @@
+/** Ends what earlier operations have done to hold off a failover, and could not undo themselves. */
+
 import { readSentinelPauses } from '../../docker/records/sentinel-pauses';
+import { readTakeDownRecords } from '../../docker/records/take-down-records';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
+import { holdsIn } from '../../domain/take-down/records';
 import { text } from '../../domain/text';
+import { releaseHolds } from '../../operations/holds/release-holds';
 import type { Remark } from '../../operations/remark';
 import { resumeSentinels } from '../../operations/resume-sentinels';
 import type { Application } from '../application';
@@ -37,3 +42,29 @@ export async function resumeLeftSentinels(
     throw error;
   }
 }
+
+/**
+ * Releases the replicas that were held back for a master which somebody else has started since.
+ * @returns remarks on those that stay held
+ * @throws Failure, Cancelled
+ */
+export async function releaseLeftHolds(
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<Remark[]> {
+  if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
+  const doing = text('Allowing failovers in {0} again', topology.name);
+  try {
+    return await runOperation(app, topology, { doing }, operation, (own) =>
+      releaseHolds(app.monitor, topology.id, own, { waitMs: ACCEPTED_MS }),
+    );
+  } catch (error) {
+    // The holds are those of the operation that is at work.
+    if (error instanceof TopologyBusy) return [];
+    throw error;
+  }
+}
+
+/** By then sentinels and cluster nodes have noticed that a master is back. In ms. */
+const ACCEPTED_MS = 3000;

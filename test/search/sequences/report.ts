@@ -78,7 +78,7 @@ export function compareBuilds(builds: readonly (readonly SequenceResult[])[]): {
     const worse = older
       .flatMap((results) => find(results, result))
       .flatMap((old) => regressions(result, old));
-    const complaints = [...faultsOf(result.findings).map(describeFinding), ...worse];
+    const complaints = [...faultsOf(result.findings, result.sequence).map(describeFinding), ...worse];
     return complaints.length > 0
       ? [{ text: describeResult(result, complaints), isWorse: worse.length > 0 }]
       : [];

@@ -39,8 +39,15 @@ export interface SequenceResult {
 /** These can be right, so only a comparison with another build judges them. */
 const TOLERATED: readonly FindingKind[] = ['excusedLoss', 'refusal', 'notWhole'];
 
-export const faultsOf = (findings: readonly Finding[]): Finding[] =>
-  findings.filter(({ kind }) => !TOLERATED.includes(kind));
+/** Without a log, or if Docker has ended a node, the manual promises a backup where nothing proves it needless. */
+const mayLackProof = ({ setup, steps }: Sequence): boolean =>
+  setup.logging !== undefined ||
+  steps.some((step) => step.by === 'docker' && (step.command === 'kill' || steps.some(({ by }) => by === 'election')));
+
+export const faultsOf = (findings: readonly Finding[], sequence: Sequence): Finding[] =>
+  findings.filter(
+    ({ kind }) => !TOLERATED.includes(kind) && !(kind === 'needlessBackup' && mayLackProof(sequence)),
+  );
 
 export const describeFinding = ({ kind, step, what }: Finding): string =>
   `${FINDINGS[kind]}, step ${step}: ${what}`;

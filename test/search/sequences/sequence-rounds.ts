@@ -54,7 +54,7 @@ export class SequenceRounds {
     mkdirSync(join(FOLDER, build), { recursive: true });
     writeFileSync(log, `${course.join('\n')}\n${logs}`);
     appendFileSync(this.#file, `${JSON.stringify(result)}\n`);
-    const faults = faultsOf(ran.findings);
+    const faults = faultsOf(ran.findings, sequence);
     if (faults.length > 0)
       say(`FAILED ${describeResult(result, [...faults.map(describeFinding), `Log: ${log}`])}`);
     else {

@@ -42,7 +42,9 @@ const TOLERATED: readonly FindingKind[] = ['excusedLoss', 'refusal', 'notWhole']
 /** Without a log, or if Docker has ended a node, the manual promises a backup where nothing proves it needless. */
 const mayLackProof = ({ setup, steps }: Sequence): boolean =>
   setup.logging !== undefined ||
-  steps.some((step) => step.by === 'docker' && (step.command === 'kill' || steps.some(({ by }) => by === 'election')));
+  steps.some(
+    (step) => step.by === 'docker' && (step.command === 'kill' || steps.some(({ by }) => by === 'election')),
+  );
 
 export const faultsOf = (findings: readonly Finding[], sequence: Sequence): Finding[] =>
   findings.filter(

@@ -215,6 +215,8 @@ export async function stopNodes(
   const topologies = topologiesOf(monitor, alsoDown).map(({ id }) => id);
   const remarks: Remark[] = [];
   for (const id of topologies) {
+    // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
+    await releaseHolds(monitor, id, operation);
     const topology = await monitor.query(id, { retry: true });
     const servers = topology.nodes
       .filter((node) => alsoDown.includes(node.id))

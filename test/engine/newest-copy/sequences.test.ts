@@ -9,6 +9,13 @@ import { describeSetup, describeStep } from '../../search/sequences/sequence';
 /** Seeds of `npm run search -- --sequences` that fail on 1.6.0, with what they stand for. */
 const SEEDS = [
   {
+    title: 'a stop releases the replica of a master that Docker has brought back',
+    seed: 229,
+    setup: 'sentinel of redis:8.0, ours, aof+aof',
+    steps:
+      '[count]; stop 1; [count rewrite count]; docker stop 0; start 1; docker start 0; stop 0; election; [delete rewrite-all]; start --wait',
+  },
+  {
     title: 'a start releases the replica of a master that Docker has brought back',
     seed: 185,
     setup: 'sentinel of redis:8.8, ours, aof+aof, loglevel warning',

@@ -1,7 +1,7 @@
 import { chainOf, rootOf } from './chains';
 import type { CopyOrder } from './copy-order';
 import type { Loss, Plan, Start, Step } from './decision';
-import { electsReplicas, isServing, type Member, type Shard } from './shard';
+import { electsReplicas, isServing, type Member, mayHaveKeys, type Shard } from './shard';
 
 export const planStart = (shard: Shard, action: Start, order: CopyOrder): Plan =>
   new StartPlanner(shard, action, order).plan();
@@ -251,7 +251,10 @@ class StartPlanner {
         const threats = candidates.filter(
           (other) => meet(one, other) && !order.succeedsKilled(other, one) && !order.covers(other, one),
         );
-        if (threats.length === 0 || this.#resting.some((other) => order.covers(other, one))) continue;
+        // A master that has lost everything looks like an emptied replica, but would not keep deleted keys from returning.
+        const keeps = (other: Member): boolean =>
+          mayHaveKeys(one) ? order.covers(other, one) : order.descends(other, one);
+        if (threats.length === 0 || this.#resting.some(keeps)) continue;
         for (const threat of threats) this.#backUp(one, threat);
       }
     }

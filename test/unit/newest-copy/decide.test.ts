@@ -128,3 +128,8 @@ test('a restart backs up a replica that differs before the stop, unless it is co
   expect(outcome('restart', 'm', master(saves), replica())).toEqual(['backUp r']);
   expect(outcome('restart', 'm', master(saves), replica({ isCatchingUp: true }))).toEqual([]);
 });
+
+test('an emptied replica is backed up before one with keys may be elected, although their master has no keys either', () => {
+  const emptied = replica({ id: 'e', copy: copy('empty') });
+  expect(outcome('start', 'r', master(wiped), emptied, replica(stopped()))).toContain('backUp e');
+});

@@ -1,6 +1,6 @@
 /** A private copy of the files that Compose reads, in which it can check a patch before any file of the user changes. */
 import { rmSync } from 'node:fs';
-import { lstat, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
 import { errorMessage, Failure } from '../../domain/failure';
@@ -31,7 +31,10 @@ export async function withCopy<T>(
   work: (copy: ProjectCopy) => Promise<T>,
 ): Promise<T> {
   await removeAbandoned().catch((error: unknown) => log.debug(`earlier copies: ${errorMessage(error)}`));
-  const top = await mkdtemp(join(tmpdir(), PREFIX)).catch(notCopied);
+  // Compose prints some paths with their links resolved, and the temporary folder of macOS is behind one.
+  const top = await mkdtemp(join(tmpdir(), PREFIX))
+    .then((made) => realpath(made))
+    .catch(notCopied);
   const remove = (): void => rmSync(top, { recursive: true, force: true, maxRetries: 3 });
   process.once('exit', remove);
   try {

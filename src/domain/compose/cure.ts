@@ -72,15 +72,13 @@ export function cure(
 function harmOf({ changes, isUncertain }: Problem, before: StartCheck, after: StartCheck): Text | undefined {
   // A change with `replacesStart` only activates what the owner has written, so new problems are not its fault.
   if (changes.some(({ replacesStart }) => replacesStart)) return undefined;
-  const known = new Set(before.harms.map((one) => render(one)));
+  const known = new Set(before.harms.map(keyOf));
   const old = new Set(before.problems.map(({ rule, member }) => `${rule} ${nameOf(member)}`));
   const error = after.problems.find(
     (one) => !one.isUncertain && !canBePatched(one) && !old.has(`${one.rule} ${nameOf(one.member)}`),
   );
-  return (
-    after.harms.find((one) => !known.has(render(one))) ??
-    (isUncertain && error ? error.what(nameOf(error.member)) : undefined)
-  );
+  const harm = after.harms.find((one) => !known.has(keyOf(one))) ?? (isUncertain ? error : undefined);
+  return harm?.what(nameOf(harm.member));
 }
 
 /** Where the patch has made the files differ from the running servers, it has done so on purpose. */

@@ -97,3 +97,11 @@ test('the manual explains each rule, under its id', () => {
   );
   expect(explained.sort()).toEqual([...LINT_RULES].sort());
 });
+
+test('a problem keeps its id when its sentence changes', () => {
+  const [first, second] = ['localhost', '127.0.0.1'].map(
+    (host) => linterOf(compose({ a: '', b: server(`--replicaof ${host} 6379`) })).result.problems[0],
+  );
+  expect(first?.what).not.toEqual(second?.what);
+  expect([first?.id, second?.id]).toEqual(Array(2).fill('master-address p b replicaof'));
+});

@@ -63,6 +63,7 @@ function conflict(context: CheckContext, member: Member, { key, shown, span }: C
   if (first === member && !isScaled) return undefined;
   return {
     rule: 'address-conflict',
+    setting: shown,
     what: (names) =>
       first === member
         ? text('{0} would not start more than once, because only one container can have {1}', names, shown)

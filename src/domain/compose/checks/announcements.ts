@@ -125,6 +125,7 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
   const others = written.values.slice(1).map(({ value }) => value);
   return {
     rule: name.includes('announce') ? 'announce-address' : 'master-address',
+    setting: name,
     isUncertain: !isDecidedByFiles(context, member, host),
     what: (names) =>
       text('{0} would use {1} for this machine, where the other containers cannot reach it', names, host),

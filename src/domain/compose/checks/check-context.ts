@@ -9,7 +9,7 @@ import { versionInTag } from '../../images/version-in-tag';
 import type { ServerAccess } from '../../observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../snapshot';
 import { type Span, spansOf, type Word } from '../../startup/traced';
-import { render, type Text } from '../../text';
+import type { Text } from '../../text';
 import { keysOf, masterOf, rightfulMaster } from '../../topology';
 import type { Change, Secret, Value } from '../change';
 import { containerPath, isKept, mountAt } from '../read/container-files';
@@ -93,6 +93,8 @@ export interface RunFacts {
 /** Something that would go wrong at the next start. */
 export interface Problem {
   readonly rule: LintRule;
+  /** What it is about, if a service can have several problems of this rule: a setting, a port or a path. */
+  readonly setting?: string | undefined;
   /** Set if the project may work all the same, on some machines or if it is started in another way. */
   readonly isUncertain?: boolean;
   /** Describes the problem for a list of service names, so that one sentence covers all services that have it. */
@@ -117,8 +119,12 @@ export interface Problem {
 export const EXITS = ['exited', 'restarting'] as const;
 
 /** Equal for the same problem before and after an edit. */
-export const keyOf = ({ what, member: { service }, span }: Problem): string =>
-  `${service.project} ${service.name} ${render(what(''))} ${span?.file}`;
+export const keyOf = ({
+  rule,
+  member: { service },
+  setting = '',
+}: Pick<Problem, 'rule' | 'member' | 'setting'>): string =>
+  `${rule} ${service.project} ${service.name} ${setting}`;
 
 export class CheckContext {
   /** The topology's nodes whose settings are known. */

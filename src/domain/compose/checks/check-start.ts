@@ -50,7 +50,7 @@ export interface StartCheck {
   readonly unchecked: readonly Text[];
   readonly differences: readonly Text[];
   /** What a patch must not bring about: lost data, a project that does not start, or a server that is open to strangers. */
-  readonly harms: readonly Text[];
+  readonly harms: readonly Problem[];
   readonly dataKeeping: readonly DataKeeping[];
 }
 
@@ -123,9 +123,7 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
     outlook: [...shape.outlook, ...keptOutlook(context)],
     problems,
     harms: [
-      ...problems
-        .filter((one) => (one.losesData && !one.isUncertain) || one.blocksStart)
-        .map(({ what, member }) => what(nameOf(member))),
+      ...problems.filter((one) => (one.losesData && !one.isUncertain) || one.blocksStart),
       ...exposedServers(context),
     ],
     dataKeeping: context.setup.members.flatMap((member) => dataKeepingOf(member, context, roles) ?? []),
@@ -189,6 +187,7 @@ const aofProblems = ({ data }: CheckContext): Problem[] =>
     .filter((member) => masterWithKeys(member) && lacksAof(member))
     .map((member) => ({
       rule: 'data-loss',
+      setting: 'appendonly',
       what: (names) =>
         text(
           '{0} would start empty: with “appendonly yes” it ignores the RDB file, and there is no AOF yet',

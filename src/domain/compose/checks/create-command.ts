@@ -53,6 +53,7 @@ export function tooFewNodes(
   if (!(count < needed)) return undefined;
   return {
     rule: 'cluster-create-nodes',
+    setting: 'cluster-replicas',
     // Recent versions of valkey-cli make do with fewer masters.
     isUncertain: member.baseImage.includes('valkey') && count > 0,
     what: (names) =>

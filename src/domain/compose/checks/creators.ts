@@ -183,6 +183,7 @@ function wrongNode(
   const destination = reach(context, member, host, port);
   const common = {
     rule: 'cluster-create-nodes',
+    setting: `node ${position + 1}`,
     member,
     span: spansOf(word.chars)[0],
     causes: CAUSES,

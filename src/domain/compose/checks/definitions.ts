@@ -191,6 +191,7 @@ const addedVolume: Check = (member) => {
   const key = `${service.name}-data`;
   return {
     rule: 'data-loss',
+    setting: 'volumes',
     what: (names) => text('{0} would start without the volume to which the data was moved', names),
     member,
     losesData: true,
@@ -216,6 +217,7 @@ const addedPort: Check = (member, context) => {
   if (service.ports.some(({ target }) => target === node.port)) return undefined;
   return {
     rule: 'runtime-change',
+    setting: 'ports',
     what: (names) => text('{0} would no longer be published on this machine', names),
     member,
     changes: [{ kind: 'item', service, key: 'ports', value: `127.0.0.1:${node.port}:${node.port}` }],

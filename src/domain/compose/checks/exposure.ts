@@ -2,19 +2,12 @@
 
 import { isBoundLocally } from '../../addresses/addresses';
 import { isKnown } from '../../startup/traced';
-import { type Text, text } from '../../text';
+import { text } from '../../text';
 import type { Change } from '../change';
 import type { ServicePort } from '../read/project';
 import { directivesNamed, settingOf } from '../read/service-start';
 import type { ServerMember } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  changeSetting,
-  nameOf,
-  type Problem,
-  settingText,
-} from './check-context';
+import { accessOf, type CheckContext, changeSetting, type Problem, settingText } from './check-context';
 import { linksIn } from './links';
 import { isOnHost, networkOwner, portsOf } from './reach';
 
@@ -24,13 +17,16 @@ export const exposureProblems = (context: CheckContext): Problem[] =>
   );
 
 /** The servers that other machines could use without a password. A patch must not add to them. */
-export const exposedServers = (context: CheckContext): Text[] =>
+export const exposedServers = (context: CheckContext): Problem[] =>
   context.nodes
     .filter((member) => isOpen(member) && !isBound(member) && !isProtected(member, context))
     .filter((member) => isOnHost(context, member) || publicPorts(member, context).length > 0)
-    .map((member) =>
-      text('{0} would accept commands from other machines, without a password', nameOf(member)),
-    );
+    .map((member) => ({
+      rule: 'open-port',
+      what: (names) => text('{0} would accept commands from other machines, without a password', names),
+      member,
+      changes: [],
+    }));
 
 /**
  * Whether a server may admit a client without a password. Unless the files are plain about that, only the running

@@ -46,6 +46,7 @@ const invalid = (
   advice?: Text,
 ): Problem => ({
   rule: 'invalid-setting',
+  setting: line && settingName(line),
   what: (names) => text('{0} would exit, because {1}', names, why),
   member,
   span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),

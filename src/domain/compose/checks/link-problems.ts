@@ -65,6 +65,7 @@ export function linkProblems(
 
 const missingValue = ({ member, name, setting: written }: Link, master?: Member): Problem => ({
   rule: 'missing-value',
+  setting: name,
   what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
   member,
   span: written?.span,
@@ -107,6 +108,7 @@ export function lostLink(context: CheckContext, link: Link): Problem | undefined
   if (destination?.member && destination.member !== member && !isInRing) return undefined;
   return {
     rule: 'master-address',
+    setting: link.name,
     isUncertain: !isDecidedByFiles(context, member, written.values[0]?.value ?? ''),
     what: (names) => text('{0} would look for the master at {1}, which leads to no master', names, address),
     member,
@@ -123,7 +125,7 @@ function linkProblem(
   master: Member,
 ): Problem | undefined {
   const { member, name, setting: written, address, destination } = link;
-  const common = { member, span: written?.span, causes: LINK_FINDINGS };
+  const common = { member, setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isIncomplete(member, written)) return missingValue(link, master);
   if (isUndecided(context, link)) return undefined;
   if (member === master) {
@@ -152,6 +154,7 @@ function linkProblem(
   if (connects && isMaster && context.hasOwnData(member, target))
     return {
       rule: 'data-loss',
+      setting: name,
       member,
       span: written?.span,
       what: (names) =>

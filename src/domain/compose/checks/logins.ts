@@ -221,6 +221,7 @@ function loginProblem(
   return [
     {
       rule: masterName === undefined ? 'masterauth' : 'sentinel-auth-pass',
+      setting: passwordName,
       // In a cluster, only the nodes that become replicas log in.
       isUncertain: isAfterFailover || (context.shape === 'cluster' && !hasReplicas(context)),
       what: (names) => {

@@ -65,6 +65,7 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
     .filter(({ kind, source }) => kind === 'bind' && machine.isOpenToAll?.(source) === false)
     .map((mount) => ({
       rule: 'file-permissions',
+      setting: mount.target,
       isUncertain: true,
       what: (names) =>
         text(

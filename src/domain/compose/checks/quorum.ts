@@ -59,6 +59,7 @@ function tooHigh(
       : [changeSetting(member, name, [host.value, port.value, majority])];
   return {
     rule: 'sentinel-quorum',
+    setting: name,
     isUncertain: isScalable || mayHaveOthers,
     what: (names) =>
       text(

@@ -68,6 +68,7 @@ export function roleProblems(context: CheckContext, addressing: Addressing, role
   return [
     {
       rule: losesData ? 'data-loss' : 'conflicting-master',
+      setting: nameOf(master),
       what: (names) =>
         losesData
           ? text(
@@ -107,6 +108,7 @@ function emptyStart(context: CheckContext, master: Member): Problem[] {
   return [
     {
       rule: 'data-loss',
+      setting: namesOf(keepers),
       isUncertain: !context.isLive,
       what: (names) =>
         text(

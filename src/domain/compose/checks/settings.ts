@@ -246,6 +246,7 @@ function difference(
   const instead = wanted || '""';
   return {
     rule: 'runtime-change',
+    setting: directive,
     what: (names) =>
       isUnset
         ? text('{0} would start with “{1}” again', names, shown)

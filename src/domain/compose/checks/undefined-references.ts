@@ -19,6 +19,7 @@ export function undefinedReferences({ setup, group, isLive }: CheckContext): Pro
     return missing.map(
       ({ name, span }): Problem => ({
         rule: 'undefined-reference',
+        setting: name,
         // The file may be meant to be given together with another one.
         isUncertain: true,
         what: (names) => text('{0} would not start, because the project does not define {1}', names, name),

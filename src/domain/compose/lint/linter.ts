@@ -125,7 +125,7 @@ export class Linter {
       const [first] = alike;
       const span = shownSpan(first, machine);
       const problem: LintProblem = {
-        id: mask(`${first.rule} ${keyOf(first)}`),
+        id: mask(keyOf(first)),
         rule: first.rule,
         severity: alike.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
         what: masked(first.what(namesOf(alike.map(({ member }) => member)))),

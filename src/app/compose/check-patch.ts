@@ -3,6 +3,7 @@ import type { PatchedFile } from '../../domain/compose/next-start';
 import {
   allServices,
   type BeforeAndAfter,
+  changedKeys,
   unintendedChanges,
 } from '../../domain/compose/read/compare-readings';
 import { isEnabled, type Project } from '../../domain/compose/read/project';
@@ -69,7 +70,7 @@ export async function objectionTo(
   };
   try {
     return await withCopy(files, folders, machine.log, async (copy) => {
-      for (const [i, profiles] of choicesOfProfiles(ours.after).entries()) {
+      for (const [i, profiles] of choicesOfProfiles(ours).entries()) {
         const objection = await check(copy, profiles, i === 0);
         if (objection) return objection;
       }
@@ -88,14 +89,19 @@ function unlessRejected(error: unknown): undefined {
   return undefined;
 }
 
-/** The active profiles first; then the default ones, none and all, as far as they start other services. */
-function choicesOfProfiles(project: Project): Profiles[] {
+/** The active profiles first; then the default ones, none, all and those of changed services, as far as they start other services. */
+function choicesOfProfiles({ before, after: project }: BeforeAndAfter): Profiles[] {
+  const changed = project.inactive.filter((service) => {
+    const old = before.inactive.find(({ name }) => name === service.name);
+    return !old || changedKeys(old, service).length > 0;
+  });
   const services = allServices(project);
   const choices = [
     namedProfiles(project),
     undefined,
     [],
     [...new Set(services.flatMap(({ profiles }) => profiles))],
+    ...changed.map(({ profiles }) => profiles.slice(0, 1)),
   ];
   const started = choices.map((profiles) => {
     const active = new Set(profiles ?? project.defaultProfiles);

@@ -2,6 +2,7 @@ import { indentAt, lineBreakOf, lineStart, withEdits } from '../../domain/compos
 import { IGNORE_COMMENT } from '../../domain/compose/ignored';
 import type { LintProblem } from '../../domain/compose/lint/lint-result';
 import type { PatchedFile } from '../../domain/compose/next-start';
+import { allServices } from '../../domain/compose/read/compare-readings';
 import { readProject } from '../../domain/compose/read/project';
 import { groupBy } from '../../domain/util/group-by';
 import { ProjectFiles } from '../compose/project-files';
@@ -20,8 +21,8 @@ export function acceptingComments(
   options: LintOptions,
 ): PatchedFile[] | undefined {
   const machine = new ProjectFiles([choice], options.log, options.unsaved);
-  const names = readProject(labelsOf(choice, machine), machine)
-    .services.filter(({ name }) => problem.services.includes(name))
+  const names = allServices(readProject(labelsOf(choice, machine), machine))
+    .filter(({ name }) => problem.services.includes(name))
     .map(({ span }) => span);
   const files = groupBy(names, ({ file }) => file).map((spans): PatchedFile => {
     const { file } = spans[0];

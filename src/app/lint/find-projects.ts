@@ -8,7 +8,7 @@ import { text } from '../../domain/text';
 import { filesBelow } from '../compose/files-below';
 import { ProjectFiles } from '../compose/project-files';
 import { defaultProject, type ProjectChoice } from './project-choice';
-import { isComposeName, partsOf, projectOfFile, readable } from './project-of-file';
+import { isComposeName, partsOf, projectOfFile, readable, seemsToHaveTopology } from './project-of-file';
 
 export { isComposeName, projectOfFile };
 
@@ -26,7 +26,7 @@ export interface Selection {
 
 export interface FoundProject {
   readonly choice: ProjectChoice;
-  /** False if a search has found it, and it does not mention Redis or Valkey. Then it need not be readable. */
+  /** False if a search has found it, and it shows no sign of a topology, nor invalid YAML beside Redis. Then it need not be readable. */
   readonly matters: boolean;
 }
 
@@ -43,6 +43,8 @@ export interface Found {
   readonly fragments: readonly string[];
   /** Files that a search has found, and that define no services. */
   readonly empty: readonly string[];
+  /** Files that seem to define a topology, but do not have the name of a Compose file. */
+  readonly unusual: readonly string[];
   /** Folders that are too large to be searched to their end. */
   readonly cut: readonly string[];
 }
@@ -57,15 +59,24 @@ export function findProjects(selection: Selection, log: Log): Found {
     if ((machine.kindOf(path) ?? 'absent') === 'absent')
       throw new Failure(text('{0} is missing or cannot be read', path));
   const named = new Set([...files, ...paths.filter((path) => machine.kindOf(path) === 'file')]);
+  const mentionsRedis = (file: string): boolean =>
+    named.has(file) || /redis|valkey/i.test(machine.read(file) ?? 'redis');
   const matters = (file: string): boolean => {
     const content = machine.read(file);
-    return named.has(file) || content === undefined || /redis|valkey/i.test(content);
+    if (named.has(file) || content === undefined || seemsToHaveTopology(content)) return true;
+    if (!mentionsRedis(file)) return false;
+    const roots = readable(() => readYaml(file, content));
+    // A template is not meant to be valid, and a file of the first format deep in a repository is a leftover.
+    return roots
+      ? paths.includes(dirname(file)) && roots.some(serviceAtTop)
+      : !/\{\{|\{%|<%|\{#/.test(content);
   };
   const projects = new Map<string, FoundProject>();
   const unreadable: Unreadable[] = [];
   const fragments: string[] = [];
   const empty: string[] = [];
   const cut: string[] = [];
+  const unusual: string[] = [];
   const add = (choice: ProjectChoice, file: string): void => {
     const key = choice.files.join('\n');
     if (choice.files.every((one) => definesNothing(one, machine))) {
@@ -83,6 +94,7 @@ export function findProjects(selection: Selection, log: Log): Found {
     .flatMap((folder) => {
       const below = filesBelow(folder, log, SEARCH);
       if (below.isCut) cut.push(folder);
+      unusual.push(...below.files.filter((file) => isUnusualComposeFile(file, log)));
       const withVariables = below.files
         .filter((file) => basename(file) === '.env')
         .map((file) => dirname(file));
@@ -95,7 +107,7 @@ export function findProjects(selection: Selection, log: Log): Found {
     try {
       const choice = projectOfFile(file, machine, envFiles);
       if (choice) add(choice, file);
-      else if (matters(file)) fragments.push(file);
+      else if (mentionsRedis(file)) fragments.push(file);
     } catch (failure) {
       if (!(failure instanceof Failure)) throw failure;
       unreadable.push({ file, failure, matters: matters(file) });
@@ -105,7 +117,7 @@ export function findProjects(selection: Selection, log: Log): Found {
   const partsByProject = [...projects.values()].map(({ choice }) => partsOf(choice, machine));
   const parts = new Set(partsByProject.flat());
   return {
-    // Files that take services from each other must not all drop out.
+    // A file that another extends is judged with that one. But if a.yml and b.yml extend each other, both stay.
     projects: [...projects.values()].filter(
       ({ choice }, i) =>
         !choice.files.every((file) => parts.has(file)) ||
@@ -114,8 +126,18 @@ export function findProjects(selection: Selection, log: Log): Found {
     unreadable,
     fragments: fragments.filter((file) => !parts.has(file)),
     empty,
+    unusual: unusual.filter((file) => !parts.has(file) && !named.has(file) && !searched.includes(file)),
     cut,
   };
+}
+
+function isUnusualComposeFile(file: string, log: Log): boolean {
+  if (!/\.ya?ml$/i.test(file) || isComposeName(basename(file))) return false;
+  // Each is read by itself, so that the YAML of a whole repository is not kept in memory.
+  const content = new ProjectFiles([], log).read(file) ?? '';
+  return (
+    /^services:/m.test(content) && /^[ \t]+(?:image|build):/m.test(content) && seemsToHaveTopology(content)
+  );
 }
 
 const takesFromItsTaker = (choice: ProjectChoice, parts: readonly string[], machine: ProjectFiles): boolean =>

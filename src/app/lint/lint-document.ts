@@ -8,10 +8,10 @@ export function lintDocument(
   { problems, notChecked, ignored, services }: LintResult,
   nameOf: (file: string) => string,
 ): Document {
-  const lead: Text[] =
-    services.length > 0
-      ? [text('Checked from the files alone: {0}.', services.join(', '))]
-      : [text('No replication, Sentinel or Cluster was found in this project.')];
+  const lead: Text[] = [];
+  if (services.length > 0) lead.push(text('Checked from the files alone: {0}.', services.join(', ')));
+  else if (notChecked.length === 0)
+    lead.push(text('No replication, Sentinel or Cluster was found in this project.'));
   if (services.length > 0 && problems.length === 0) lead.push(text('No problem was found.'));
   if (ignored > 0) lead.push(text('Problems that comments have accepted: {0}.', ignored));
   const rows = problems.map(({ place, rule, what, cure }) => [

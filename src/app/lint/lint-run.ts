@@ -1,5 +1,6 @@
 /** Judges all projects of a selection, and fixes their files if asked to. */
 import type { LintFix, LintResult } from '../../domain/compose/lint/lint-result';
+import { UnknownPath } from '../../domain/compose/read/load';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import { ProjectFiles } from '../compose/project-files';
@@ -11,19 +12,24 @@ import {
   type Selection,
   type Unreadable,
 } from './find-projects';
-import { type LintOptions, ProjectLint } from './lint-project';
+import { type Confirmation, type LintOptions, ProjectLint } from './lint-project';
 import { defaultProject, type ProjectChoice } from './project-choice';
 import { readable } from './project-of-file';
 
 /** What has become of a project's fix. */
 export type FixOutcome =
   | { readonly kind: 'planned'; readonly fix: LintFix }
-  | { readonly kind: 'written'; readonly fix: LintFix; readonly isConfirmed: boolean }
+  | {
+      readonly kind: 'written';
+      readonly fix: LintFix;
+      readonly confirmation: Exclude<Confirmation['kind'], 'rejected'>;
+    }
   | { readonly kind: 'failed'; readonly fix: LintFix; readonly failure: Failure };
 
 export interface JudgedProject extends FoundProject {
   /** Of the files as they are at the end of the run. */
   readonly result: LintResult;
+  readonly lint: ProjectLint;
   /** The files that it depends on. */
   readonly inputs: readonly string[];
   readonly outcome?: FixOutcome | undefined;
@@ -39,11 +45,15 @@ export function lintProjects(selection: Selection, options: LintOptions): LintRu
   const unreadable: Unreadable[] = [...found.unreadable];
   const projects = found.projects.flatMap(({ choice, matters }): JudgedProject[] => {
     try {
-      const { result, inputs } = new ProjectLint(choice, options);
-      return [{ choice, matters, result, inputs }];
+      const lint = new ProjectLint(choice, options);
+      return [{ choice, matters, lint, result: lint.result, inputs: lint.inputs }];
     } catch (failure) {
       if (!(failure instanceof Failure)) throw failure;
-      unreadable.push({ file: choice.files.at(-1) ?? choice.folder, failure, matters });
+      unreadable.push({
+        file: choice.files.at(-1) ?? choice.folder,
+        failure,
+        matters: matters && !(failure instanceof UnknownPath),
+      });
       return [];
     }
   });
@@ -105,7 +115,7 @@ async function write(fix: LintFix, lint: ProjectLint, signal: AbortSignal): Prom
     if (signal.aborted) throw new Failure(text('No file was changed.'));
     if (confirmation.kind === 'rejected') throw new Failure(confirmation.objection);
     await writePatch(fix);
-    return { kind: 'written', fix, isConfirmed: confirmation.kind === 'confirmed' };
+    return { kind: 'written', fix, confirmation: confirmation.kind };
   } catch (failure) {
     if (!(failure instanceof Failure)) throw failure;
     return { kind: 'failed', fix, failure };

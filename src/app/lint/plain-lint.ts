@@ -1,6 +1,7 @@
 /** A run of the linter as JSON, for the command line and for assistants. */
 import { isAbsolute, relative, sep } from 'node:path';
 import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
+import { isPartial } from '../../domain/compose/lint/lint-result';
 import { UnreadableFile } from '../../domain/compose/read/limits';
 import type { LintRule } from '../../domain/compose/rules';
 import { Failure, failureSentence } from '../../domain/failure';
@@ -10,6 +11,7 @@ import type { FixOutcome, LintRun } from './lint-run';
 
 export interface PlainProblem {
   readonly rule: LintRule;
+  readonly setting?: string | undefined;
   readonly severity: 'error' | 'warning';
   readonly message: string;
   readonly file: string;
@@ -25,6 +27,8 @@ export interface PlainFix {
   readonly written: boolean;
   /** Whether Compose has checked what was written. */
   readonly confirmed: boolean;
+  /** Why it has not. */
+  readonly unconfirmed?: string | undefined;
   /** Why it was not written, or must not be. */
   readonly failure?: string | undefined;
   readonly files: readonly string[];
@@ -41,6 +45,8 @@ export interface PlainProject {
   readonly services: readonly string[];
   readonly problems: readonly PlainProblem[];
   readonly notChecked: readonly string[];
+  /** If something was not checked: the commands that start the project, and examine its servers. */
+  readonly checkCommands?: readonly string[] | undefined;
   readonly ignored: number;
   readonly fix?: PlainFix | undefined;
 }
@@ -62,8 +68,15 @@ export interface PlainLint {
   readonly warnings: number;
 }
 
-export const problemKey = ({ file, line, column, rule, message }: PlainProblem): string =>
-  [file, line, column, rule, message].join('\n');
+const UNCONFIRMED = {
+  confirmed: undefined,
+  noCompose: 'Compose is not installed, so it has not checked the changes.',
+  incomplete:
+    'Compose has not checked the changes, because it cannot read the project here even without them.',
+} as const;
+
+export const problemKey = ({ file, line, column, rule, services, setting }: PlainProblem): string =>
+  [file, line, column, rule, services, setting].join('\n');
 
 /** @param base the folder from which paths start; undefined for absolute ones */
 export function plainLint(run: LintRun, base: string | undefined, translate?: Translate): PlainLint {
@@ -76,6 +89,7 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
   };
   const problemOf = ({ place, ...problem }: LintProblem): PlainProblem => ({
     rule: problem.rule,
+    setting: problem.setting,
     severity: problem.severity,
     message: say(problem.what),
     file: pathOf(place.file),
@@ -88,7 +102,8 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
   });
   const fixOf = (outcome: FixOutcome): PlainFix => ({
     written: outcome.kind === 'written',
-    confirmed: outcome.kind === 'written' && outcome.isConfirmed,
+    confirmed: outcome.kind === 'written' && outcome.confirmation === 'confirmed',
+    unconfirmed: outcome.kind === 'written' ? UNCONFIRMED[outcome.confirmation] : undefined,
     failure: outcome.kind === 'failed' ? sentence(outcome.failure) : undefined,
     files: outcome.fix.files.map(({ path }) => pathOf(path)),
     diff: base === undefined ? outcome.fix.diff : diffFrom(outcome.fix, pathOf),
@@ -101,17 +116,20 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     const { line, column } = failure.place;
     return { file: pathOf(failure.place.file), line, column, message };
   };
-  const projects = run.projects.map(({ choice, result, outcome }) => ({
+  const projects = run.projects.map(({ choice, lint, result, outcome }) => ({
     folder: pathOf(choice.folder),
     files: choice.files.map(pathOf),
     services: result.services,
     problems: result.problems.map(problemOf),
     notChecked: result.notChecked.map(say),
+    checkCommands: isPartial(result)
+      ? [lint.upCommand(base ?? choice.folder), 'redis-topology-lab status']
+      : undefined,
     ignored: result.ignored,
     fix: outcome && fixOf(outcome),
   }));
   const unreadable = run.unreadable.filter(({ matters }) => matters).map(unreadableOf);
-  const skipped = run.unreadable.filter(({ matters }) => !matters).map(({ file }) => pathOf(file));
+  const skipped = run.unreadable.filter(({ matters }) => !matters);
   const count = (wanted: PlainProblem['severity']): number =>
     new Set(
       projects.flatMap(({ problems }) => problems.filter((one) => one.severity === wanted).map(problemKey)),
@@ -126,8 +144,13 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
           `${pathOf(file)}, which is no project by itself; name it together with the files that it adds to`,
       ),
       ...skipped.map(
-        (file) => `${file}, which cannot be read as a project and does not mention Redis or Valkey`,
+        (one) => `${pathOf(one.file)}, which cannot be read as a project (${unreadableOf(one).message})`,
       ),
+      ...(run.unusual.length > 0
+        ? [
+            `${run.unusual.map(pathOf).join(', ')}, because only the usual names of Compose files are searched for; name them to check them`,
+          ]
+        : []),
       ...run.empty.map((file) => `${pathOf(file)}, which defines no services`),
       ...run.cut.map((folder) => `the rest of ${pathOf(folder)}, which has too many files to search`),
     ],

@@ -44,6 +44,7 @@ export function labelsOf({ profiles, ...choice }: ProjectChoice, machine: Machin
     ...choice,
     name: projectName(basename(choice.folder)) || 'project',
     chosenProfiles: profiles,
+    isCheckout: true,
   };
   const mayBeNamed = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
     (file) => /^["']?name\b|COMPOSE_PROJECT_NAME/m.test(machine.read(file) ?? ''),

@@ -19,6 +19,13 @@ import { defaultProject, labelsOf, type ProjectChoice } from './project-choice';
 export const isComposeName = (name: string): boolean =>
   /^(?:(?:docker-)?compose(?!r\.).*|.+[-.]compose)\.ya?ml$/i.test(name);
 
+/** For a file that is not read as a project. */
+export const seemsToHaveTopology = (content: string): boolean =>
+  /redis|valkey/i.test(content) &&
+  /replicaof|slaveof|sentinel|replication_mode|cluster-enabled|(?:redis|valkey)[-_]?(?:replica|slave|cluster)/i.test(
+    content,
+  );
+
 /** How many folders above a file are searched for a project that includes it. */
 const LEVELS_UP = 3;
 

@@ -49,6 +49,7 @@ export function lintLines(
     [...lint.unreadable.map(format.unreadable), ...shown.flatMap(format.problem)],
     gapLines(lint).map(format.plain),
     [format.plain([summaryOf(lint), ...nextStep(lint, args)].join(' '))],
+    checkLines(lint).map(format.plain),
   ];
   return paragraphs
     .filter((lines) => lines.length > 0)
@@ -92,19 +93,28 @@ function gapLines({ projects, notChecked }: PlainLint): string[] {
   return [...ofProjects, ...notChecked.map((what) => `Not checked: ${what}.`)];
 }
 
+function checkLines({ projects }: PlainLint): string[] {
+  const [first, ...others] = projects.filter(({ checkCommands }) => checkCommands);
+  if (!first?.checkCommands) return [];
+  const lead = `To check the rest on real servers${others.length > 0 ? ', one project at a time' : ''}:`;
+  return [lead, ...first.checkCommands.map((command) => `  ${command}`)];
+}
+
 function fixLines(fix: PlainFix, project: Pick<PlainProject, 'files'>): string[] {
   if (fix.failure) return [`${SIGNS.error} Not fixed: ${nameOf(project)}. ${fix.failure}`];
   return [
     `Changed ${fix.files.join(', ')}.`,
     ...fix.fixed.map(({ message, rule }) => `  Fixed: ${message} [${rule}]`),
     ...fix.cautions.map((caution) => `  ${SIGNS.warning} ${caution}`),
-    ...(fix.confirmed ? [] : [`  ${SIGNS.off} Compose is not installed, so it has not checked the changes.`]),
+    ...(fix.unconfirmed ? [`  ${SIGNS.off} ${fix.unconfirmed}`] : []),
   ];
 }
 
 /** It says what was found, never that a project works. */
-function summaryOf({ projects, unreadable, errors, warnings }: PlainLint): string {
-  const judged = projects.filter(({ services, problems }) => services.length + problems.length > 0).length;
+function summaryOf({ projects, unreadable, notChecked, errors, warnings }: PlainLint): string {
+  const judged = projects.filter(
+    (one) => one.services.length + one.problems.length + one.notChecked.length > 0,
+  ).length;
   const others = projects.length - judged;
   const ignored = projects.reduce((sum, project) => sum + project.ignored, 0);
   const amounts = [errors > 0 && counted(errors, 'error'), warnings > 0 && counted(warnings, 'warning')]
@@ -114,11 +124,14 @@ function summaryOf({ projects, unreadable, errors, warnings }: PlainLint): strin
   return [
     judged > 0 &&
       `${amounts || 'No problems'} ${found} in ${counted(judged, 'project')}${ignored > 0 ? ` (${ignored} ignored)` : ''}.`,
-    !amounts && projects.some(({ notChecked }) => notChecked.length > 0) && 'Not everything was checked.',
+
     others > 0 &&
       `No replication, Sentinel or Cluster found in ${counted(others, judged > 0 ? 'other project' : 'project')}.`,
+    !amounts &&
+      (notChecked.length > 0 || projects.some((one) => one.notChecked.length > 0)) &&
+      'Not everything was checked.',
     unreadable.length > 0 && `${counted(unreadable.length, 'file')} could not be read.`,
-    projects.length + unreadable.length === 0 && 'No Compose project found.',
+    projects.length + unreadable.length + notChecked.length === 0 && 'No Compose project found.',
   ]
     .filter(Boolean)
     .join(' ');

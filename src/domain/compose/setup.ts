@@ -5,6 +5,7 @@ import { groupBy } from '../util/group-by';
 import { imageInFiles } from './read/dockerfile';
 import { type Machine, type Project, type ProjectLabels, readProject, type Service } from './read/project';
 import { readServiceStart, type ServerStart, type ServiceStart } from './read/service-start';
+import { unlessUndecided } from './read/undecided-start';
 
 /** A container of one of the projects, as the engine describes it. */
 export interface ProjectContainer {
@@ -47,8 +48,10 @@ export interface ServerMember extends Member {
 
 export interface Setup {
   readonly projects: readonly Project[];
-  /** The members of all services. A service that is scaled, or runs several servers, has several. */
+  /** The members of its services; in a checkout, of every profile. A service that is scaled, or runs several servers, has several. */
   readonly members: readonly Member[];
+  /** Those that a choice of profiles leaves out, but that another may start beside them. */
+  readonly idle?: readonly Member[];
   readonly machine: Machine;
 }
 
@@ -57,7 +60,7 @@ export function readSetup({ projects: labels, containers, nodes, machine, resolv
   const projects = labels.map((one) => readProject(one, machine));
   const emptyVolumes = containers.length === 0 ? projects.flatMap(ownVolumes) : [];
   const members = projects
-    .flatMap(({ services }) => services)
+    .flatMap(({ services, inactive, isCheckout }) => (isCheckout ? [...services, ...inactive] : services))
     .map((service) => resolved.find((one) => isSame(one, service)) ?? service)
     .flatMap((service) => {
       const own = containers.filter((one) => one.project === service.project && one.service === service.name);
@@ -67,11 +70,8 @@ export function readSetup({ projects: labels, containers, nodes, machine, resolv
       return (own.length > 0 ? own : [undefined]).flatMap((container) => {
         const inside = nodes.filter((node) => container && node.container?.id === container.id);
         const masterName = inside[0] && masterNames(inside[0])[0];
-        const start = readServiceStart(
-          service,
-          { image, containerId: container?.id, masterName, emptyVolumes },
-          machine,
-        );
+        const facts = { image, containerId: container?.id, masterName, emptyVolumes };
+        const start = unlessUndecided(service, readServiceStart(service, facts, machine));
         return (inside.length > 0 ? inside : [undefined]).map((node) => ({
           service,
           start,

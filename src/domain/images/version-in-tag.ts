@@ -12,6 +12,8 @@ const LAST_MINOR: Readonly<Record<string, number>> = { 2: 8, 3: 2, 4: 0, 5: 0, 6
 export function versionInTag(reference: string): TaggedVersion | undefined {
   const [name = '', digest] = reference.split('@');
   const tag = /:([^:/]+)$/.exec(name)?.[1] ?? 'latest';
+  // A variable that is not set decides the version, as in `7.${MINOR}`.
+  if (/^[\d.]*\?/.test(tag) && !/^\d+\.\d+\./.test(tag)) return undefined;
   const product = /valkey[^/]*$/.test(name) ? 'valkey' : 'redis';
   const [, major, minor] = /^(\d+)(?:\.(\d+))?(?:$|[.-])/.exec(tag) ?? [];
   const known = minor === undefined ? LAST_MINOR[major ?? ''] : Number(minor);

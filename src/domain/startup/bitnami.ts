@@ -129,7 +129,11 @@ export class BitnamiVariables {
   #certain(name: string): string {
     const chars = this.chars(name);
     if (hasUnknown(chars))
-      throw new Unknown(text('a variable of the image is in a file that cannot be read'));
+      throw new Unknown(
+        chars.some(({ unset }) => unset)
+          ? text('a variable is not set')
+          : text('a variable of the image is in a file that cannot be read'),
+      );
     return textOf(chars);
   }
 

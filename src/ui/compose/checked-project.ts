@@ -2,7 +2,7 @@ import { ProjectFiles } from '../../app/compose/project-files';
 import { acceptingComments } from '../../app/lint/accept-problem';
 import { ProjectLint } from '../../app/lint/lint-project';
 import type { ProjectChoice } from '../../app/lint/project-choice';
-import { projectOfFile } from '../../app/lint/project-of-file';
+import { projectOfFile, seemsToHaveTopology } from '../../app/lint/project-of-file';
 import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
 import type { PatchedFile } from '../../domain/compose/next-start';
 import { Failure } from '../../domain/failure';
@@ -79,9 +79,3 @@ export class CheckedProject {
   readonly #unsavedText = (file: string): string | undefined =>
     getOrCreate(this.#unsaved, file, () => unsavedAmong([file])[0]?.getText());
 }
-
-const seemsToHaveTopology = (content: string): boolean =>
-  /redis|valkey/i.test(content) &&
-  /replicaof|slaveof|sentinel|replication_mode|cluster-enabled|(?:redis|valkey)[-_]?(?:replica|slave|cluster)/i.test(
-    content,
-  );

@@ -59,7 +59,7 @@ test('--env-file and --profile select as they do for Compose', async () => {
     'ci.env': 'HOST=127.0.0.1\n',
   });
   expect((await folder.lint('--profile', 'ha')).code).toBe(0);
-  expect((await folder.lint('--env-file', 'ci.env')).code).toBe(0);
+  expect((await folder.lint('--env-file', 'ci.env', '--profile', 'other')).code).toBe(0);
   expect((await folder.json('--env-file', 'ci.env', '--profile', 'ha')).errors).toBe(1);
 });
 
@@ -198,10 +198,15 @@ test('status of a Compose file points to lint', async () => {
 });
 
 test('an edit that several problems need is printed once', async () => {
-  const sentinel = (name: string) =>
-    `  ${name}: {image: bitnami/redis-sentinel:7.4, environment: [REDIS_MASTER_HOST=master]}\n`;
-  const services = `services:\n  master: {image: "redis:7.4"}\n${sentinel('s1')}${sentinel('s2')}`;
-  const { stdout } = await new Folder({ 'compose.yaml': services }).lint();
-  expect(stdout.match(/\[hostname-lookup\]/g)).toHaveLength(2);
-  expect(stdout.match(/ipv4_address/g)).toHaveLength(1);
+  const node = ['image: redis:6.2', server('--cluster-enabled yes')];
+  const init = [
+    'image: redis:6.2',
+    'depends_on: [a]',
+    'command: redis-cli --cluster create a:6379 b:6379 c:6379 --cluster-yes',
+  ];
+  const { stdout } = await new Folder({
+    'compose.yaml': compose({ a: node, b: node, c: node, init }),
+  }).lint();
+  expect(stdout.match(/\[cluster-create-nodes\]/g)).toHaveLength(3);
+  expect(stdout.match(/ipam/g)).toHaveLength(1);
 });

@@ -49,10 +49,6 @@ describe('nothing is said about', () => {
         a: 'network_mode: host',
         b: ['network_mode: host', server('--port 6380 --replicaof 127.0.0.1 6379')],
       }),
-      'a replica of a profile that is not active': compose({
-        a: '',
-        b: ['profiles: [x]', server('--replicaof localhost 6379')],
-      }),
     }),
   )('%s', (_, files) => {
     expect([found(files), gaps(files)]).toEqual([[], []]);

@@ -121,7 +121,9 @@ const ROWS: Record<string, Row> = {
   },
   'a password from a variable that nothing sets': {
     files: pair(server('--replicaof 127.0.0.1 6379'), server('--requirepass "$PW"')),
-    problems: ['warning missing-value master', 'warning master-address replica'],
+    problems: ['warning missing-value master', 'error master-address replica'],
+    fix: '--replicaof master 6379',
+    left: ['warning missing-value master'],
   },
   'the bind line of the sample configuration': {
     files: pair(server('--replicaof master 6379'), server('--bind 127.0.0.1')),
@@ -329,7 +331,7 @@ const ROWS: Record<string, Row> = {
   },
   'saved addresses, in folders that have none yet': {
     files: cluster(`command: ${CREATE}`, (name) => [NODE, `volumes: [./${name}:/data]`]),
-    problems: ['a', 'b', 'c'].map((name) => `warning unstable-address ${name}`),
+    problems: ['warning unstable-address a,b,c'],
     fix: 'ipv4_address',
   },
   'saved addresses, on volumes that may have a cluster': {
@@ -338,7 +340,7 @@ const ROWS: Record<string, Row> = {
       (name) => [NODE, `volumes: [data-${name}:/data]`],
       'volumes: {data-a: {}, data-b: {}, data-c: {}}',
     ),
-    problems: ['a', 'b', 'c'].map((name) => `warning unstable-address ${name}`),
+    problems: ['warning unstable-address a,b,c'],
   },
   'one data folder for all nodes': {
     files: cluster(`command: ${CREATE}`, (_, i) => saving('all', i), SUBNET),
@@ -389,7 +391,7 @@ const ROWS: Record<string, Row> = {
       s1: ['volumes: [.:/conf]', 'command: redis-sentinel /conf/s.conf'],
       s2: ['volumes: [.:/conf]', 'command: redis-sentinel /conf/s.conf'],
     }),
-    problems: ['warning shared-data s1', 'warning shared-data s2'],
+    problems: ['warning shared-data s1,s2'],
     fix: 'cp /conf/s.conf /tmp/sentinel.conf',
   },
   'a single cluster node without slots': {
@@ -407,7 +409,7 @@ const ROWS: Record<string, Row> = {
   },
   'a network that is not defined': {
     files: pair([server('--replicaof master 6379'), 'networks: [back]'], 'networks: [back]'),
-    problems: ['warning undefined-reference master', 'warning undefined-reference replica'],
+    problems: ['warning undefined-reference master,replica'],
   },
   'cluster nodes that announce 127.0.0.1': {
     files: cluster(`command: ${CREATE}`, () => [`${NODE} --cluster-announce-ip 127.0.0.1`]),
@@ -427,7 +429,7 @@ const ROWS: Record<string, Row> = {
       `${NODE} --cluster-announce-ip 192.168.1.5 --cluster-announce-port 700${i}`,
       `ports: ["700${i}:6379"]`,
     ]),
-    problems: ['a', 'b', 'c'].map((name) => `warning announce-address ${name}`),
+    problems: ['warning announce-address a,b,c'],
   },
   'a replica without the password of its master': {
     files: watched(`${MONITOR}\nsentinel auth-pass main s3cret-word`, {
@@ -505,7 +507,7 @@ const ROWS: Record<string, Row> = {
   },
   'a cluster on a tag that may mean Redis 8.12': {
     files: cluster(`command: ${CREATE}`, () => ['image: redis:8', NODE]),
-    problems: ['a', 'b', 'c'].map((name) => `warning cluster-bus-protection ${name}`),
+    problems: ['warning cluster-bus-protection a,b,c'],
   },
 };
 

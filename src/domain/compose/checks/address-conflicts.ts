@@ -3,6 +3,7 @@ import { isInSubnet } from '../../addresses/subnets';
 import type { Span } from '../../startup/traced';
 import { text } from '../../text';
 import { oncePer } from '../../util/cache';
+import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
 import { isServer, type Member } from '../setup';
@@ -30,7 +31,9 @@ function claimsOf(context: CheckContext, member: Member): Claim[] {
         : { key: `published ${hostIp} ${published}`, shown: String(published), span: node.span },
     ),
     ...service.networks.flatMap(({ key, name, address }) =>
-      address ? { key: `address ${name} ${address}`, shown: address, span: spanOfAddress(member, key) } : [],
+      address && !hasGap(`${name} ${address}`)
+        ? { key: `address ${name} ${address}`, shown: address, span: spanOfAddress(member, key) }
+        : [],
     ),
     ...listening.map((port) => ({
       key: `listening ${namespace} ${port}`,
@@ -49,8 +52,6 @@ const firstClaims = oncePer((context: CheckContext) => {
 });
 
 export function addressConflicts(context: CheckContext): Problem[] {
-  // Running containers already have their ports and addresses, so these do not conflict.
-  if (context.isLive) return [];
   return context.group.members.flatMap((member) => [
     ...claimsOf(context, member).flatMap((claim) => conflict(context, member, claim) ?? []),
     ...outsideSubnet(context, member),
@@ -83,6 +84,7 @@ function conflict(context: CheckContext, member: Member, { key, shown, span }: C
 function outsideSubnet({ setup }: CheckContext, member: Member): Problem[] {
   return member.service.networks.flatMap(({ key, name, address }): Problem[] => {
     const network = setup.projects.flatMap(({ networks }) => networks).find((one) => one.name === name);
+    if (hasGap(address) || hasGap(network?.subnet)) return [];
     if (!address || !network || network.isExternal || (network.subnet && isInSubnet(address, network.subnet)))
       return [];
     return [

@@ -6,10 +6,12 @@ import { userAction } from '../../user-actions';
 import { getOrCreate } from '../../util/cache';
 import type { Change } from '../change';
 import { isIgnored } from '../ignored';
+import { allServices } from '../read/compare-readings';
+import { hasGap } from '../read/interpolate';
 import type { Network, Project, Service } from '../read/project';
 import { settingName, settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
-import type { Member } from '../setup';
+import type { Member, Setup } from '../setup';
 import { type CheckContext, isScaled } from './check-context';
 import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks, workingAddresses } from './reach';
 
@@ -68,7 +70,8 @@ export class Addressing {
     const joinChanges = this.joinNetwork(from, to);
     const network = joinChanges?.length ? owner.networks[0] : sharedNetworks(context, from, to)[0];
     if (!joinChanges || !network) return undefined;
-    if (network.address) return { host: network.address, port, changes: joinChanges };
+    if (network.address && !hasGap(network.address))
+      return { host: network.address, port, changes: joinChanges };
     const mustBeIp = needsIp || isOnHost(context, from) || this.doNamesBlock;
     const fixed = mustBeIp || this.avoidsNames ? this.assignFixedAddress(to, network.name) : undefined;
     const isForUser = fixed?.changes.some((change) => change.isForUser);
@@ -109,7 +112,8 @@ export class Addressing {
     const loose = members.filter((one) =>
       this.#isLoose(networkOwner(this.context, one.service), networkName),
     );
-    if (!project || !network || !subnet || isScaled(member, setup)) return undefined;
+    const isUnknown = hasGap(subnet) || fixedAddressesIn(setup).some(hasGap);
+    if (!project || !network || !subnet || isUnknown || isScaled(member, setup)) return undefined;
     const changes = loose
       .filter((one) => !isScaled(one, setup))
       .map((one): Change | undefined => {
@@ -164,7 +168,7 @@ export class Addressing {
     const taken = [
       ...(present?.held ?? []),
       ...this.#chosen.values(),
-      ...this.context.setup.members.flatMap(({ service }) => service.networks.map(({ address }) => address)),
+      ...fixedAddressesIn(this.context.setup),
     ];
     const size = Math.min(2 ** (32 - Number(subnet.split('/')[1])), 256);
     const nth = hostAddresses(subnet, present?.gateway ?? '');
@@ -202,6 +206,9 @@ export class Addressing {
     }));
   }
 }
+
+const fixedAddressesIn = ({ projects }: Setup): string[] =>
+  projects.flatMap(allServices).flatMap(({ networks }) => networks.flatMap(({ address }) => address ?? []));
 
 /** From 10.160.0.0/24 to 10.199.255.0/24. */
 const SUBNETS = 40 * 256;

@@ -93,7 +93,8 @@ const isInTrouble = (context: CheckContext, { node }: Member): boolean =>
 export function isWrongHost(context: CheckContext, use: AddressUse): boolean {
   const viewer = viewerOf(use, context);
   if (!viewer || !isForHost(context, use)) return false;
-  const isReached = reach(context, viewer, hostOf(use), use.port).member?.service === use.target.service;
+  const { kind, member } = reach(context, viewer, hostOf(use), use.port);
+  const isReached = kind === 'unknown' || member?.service === use.target.service;
   return !isReached && (isLocalhost(hostOf(use)) || context.nodes.some((one) => isInTrouble(context, one)));
 }
 
@@ -126,7 +127,10 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
   return {
     rule: name.includes('announce') ? 'announce-address' : 'master-address',
     setting: name,
-    isUncertain: !isDecidedByFiles(context, member, host),
+    // A default, as in `${HOST_IP:-127.0.0.1}`, is there to be replaced by the address of each machine.
+    isUncertain:
+      !isDecidedByFiles(context, member, host) ||
+      (!context.isLive && written.values[0]?.chars[0]?.unset !== undefined),
     what: (names) =>
       text('{0} would use {1} for this machine, where the other containers cannot reach it', names, host),
     member,

@@ -14,6 +14,7 @@ import { announcementProblems } from './announcements';
 import {
   CheckContext,
   dataFolder,
+  type Group,
   keepsData,
   keyOf,
   type LiveState,
@@ -26,7 +27,7 @@ import {
 import { clusterOutlook, remembersCluster } from './cluster';
 import { definitionProblems } from './definitions';
 import { exposedServers, exposureProblems } from './exposure';
-import { groupsIn } from './groups';
+import { groupsIn, isRedis } from './groups';
 import { hostAliasProblems } from './host-alias';
 import { invalidSettings } from './invalid-settings';
 import { nameProblems } from './link-problems';
@@ -39,9 +40,10 @@ import { type Roles, roleProblems, rolesIn } from './roles';
 import { settingProblems } from './settings';
 import { startFaults } from './start-faults';
 import { undefinedReferences } from './undefined-references';
-import { withUnsetVariables } from './unset-variables';
+import { withoutGuesses } from './unset-variables';
 
 export interface StartCheck {
+  readonly groups: readonly Group[];
   /** Who would be master, whom the sentinels would monitor, and what would be kept. */
   readonly outlook: readonly Text[];
   readonly problems: readonly Problem[];
@@ -60,9 +62,8 @@ export interface StartCheck {
  */
 export function checkStart(read: Setup, live: LiveState, misread: Misread = new Map()): StartCheck {
   const setup = withoutMisread(read, misread);
-  const checks = groupsIn(setup, live).map((group) =>
-    checkGroup(new CheckContext(setup, live, group), misread),
-  );
+  const groups = groupsIn(setup, live);
+  const checks = groups.map((group) => checkGroup(new CheckContext(setup, live, group), misread));
   // A sentinel may belong to several topologies.
   const all = groupBy(
     checks.flatMap(({ problems }) => problems),
@@ -70,17 +71,35 @@ export function checkStart(read: Setup, live: LiveState, misread: Misread = new 
   ).map(([one]) => one);
   const ignored = new Set(all.filter((one) => isIgnored(one, setup, live.ignored)));
   return {
+    groups,
     outlook: checks.flatMap(({ outlook }) => outlook),
     problems: all.filter((one) => !ignored.has(one)),
     ignored: [...ignored],
-    unchecked: checks.flatMap(({ unchecked }) => unchecked),
+    unchecked:
+      groups.length > 0 ? checks.flatMap(({ unchecked }) => unchecked) : unreadPlainServer(setup, live),
     differences: checks.flatMap(({ differences }) => differences),
     harms: checks.flatMap(({ harms }) => harms),
     dataKeeping: checks.flatMap(({ dataKeeping }) => dataKeeping),
   };
 }
 
-function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, 'ignored'> {
+/** A single server gets no advice. But its script or its unseen file may hide a topology. */
+function unreadPlainServer(setup: Setup, live: LiveState): Text[] {
+  const members = setup.members
+    .filter(isRedis)
+    .filter(({ start }) => start.kind !== 'unreadable' || !start.isAbsent);
+  return unreadNodes(new CheckContext(setup, live, { shape: 'none', members, helpers: [] }), new Map(), []);
+}
+
+/** Running servers have their ports, networks and permissions already, so these checks are for files alone. */
+const CHECKS_OF_FILES: Readonly<
+  Record<'service' | 'topology', readonly ((context: CheckContext) => Problem[])[]>
+> = {
+  service: [addressConflicts, undefinedReferences],
+  topology: [hostAliasProblems, permissionProblems],
+};
+
+function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, 'ignored' | 'groups'> {
   const { live } = context;
   const isCluster = context.shape === 'cluster';
   const savesAddresses = isCluster
@@ -99,12 +118,9 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
         ],
       }
     : clusterOutlook(context, addressing);
-  const faults = [
-    ...startFaults(context),
-    ...invalidSettings(context),
-    ...addressConflicts(context),
-    ...undefinedReferences(context),
-  ];
+  const ofFiles = (level: keyof typeof CHECKS_OF_FILES): Problem[] =>
+    context.isLive ? [] : CHECKS_OF_FILES[level].flatMap((check) => check(context));
+  const faults = [...startFaults(context), ...invalidSettings(context), ...ofFiles('service')];
   const ofTopology = (): Problem[] => [
     ...shape.problems,
     ...aofProblems(context),
@@ -112,13 +128,9 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
     ...settingProblems(context),
     ...exposureProblems(context),
     ...definitionProblems(context, addressing),
-    ...hostAliasProblems(context),
-    ...permissionProblems(context),
+    ...ofFiles('topology'),
   ];
-  const problems = withUnsetVariables(context, [
-    ...faults,
-    ...(context.shape === 'none' ? [] : ofTopology()),
-  ]);
+  const problems = withoutGuesses(context, [...faults, ...(context.shape === 'none' ? [] : ofTopology())]);
   return {
     outlook: [...shape.outlook, ...keptOutlook(context)],
     problems,

@@ -4,6 +4,7 @@ import { imageNamed } from '../../startup/images';
 import type { Launch } from '../../startup/read-start';
 import { isKnown, spansOf, type Word } from '../../startup/traced';
 import { type Text, text } from '../../text';
+import { hasGap } from '../read/interpolate';
 import { isServer, type Member, type ServerMember } from '../setup';
 import { missingCreator, passwordOf, RETRIES } from './add-creator';
 import type { Addressing } from './addressing';
@@ -21,7 +22,9 @@ import {
   spanOfCommand,
   tooFewNodes,
 } from './create-command';
+import { isClusterNode, isHelper, isRedis } from './groups';
 import { isDecidedByFiles, portOf, reach, serviceAt } from './reach';
+import { whyUnknown } from './unset-variables';
 
 /** @param isSaved whether the nodes would find a cluster in their files at the next start */
 export function clusterCreation(
@@ -54,6 +57,9 @@ export function clusterCreation(
   );
   const isScripted =
     isUnread ||
+    context.setup.members.some(
+      (one) => hasGap(one.baseImage) && !isRedis(one) && one.service.dependsOn.size > 0,
+    ) ||
     scripts.length > 0 ||
     context.data.some(({ service }) =>
       /addslots|--cluster.{1,4}create/i.test(
@@ -64,8 +70,19 @@ export function clusterCreation(
     byVariables !== undefined;
   const hasFault = helpers.some(({ start }) => start.kind === 'script' && start.fault?.kind === 'lineBreak');
   if (exists || hasFault) return { outlook: [], problems: [] };
+  // A profile may create the cluster, or add the rest of its nodes.
+  const isPart = context.setup.idle?.some(
+    (one) => isHelper(one) || (context.data.length < 3 && isServer(one) && isClusterNode(one)),
+  );
+  if (!isScripted && isPart) {
+    if (!context.setup.idle?.some(isCreator))
+      context.unchecked.push(
+        text('whether the cluster would be created ({0})', text('that depends on the profiles')),
+      );
+    return { outlook: [], problems: [] };
+  }
   if (!isScripted) return { outlook: [], problems: missingCreator(context, addressing) };
-  context.unchecked.push(text('whether the cluster would be created (a script decides)'));
+  context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
   return { outlook: [], problems: isUnread ? [] : scripts.flatMap(failedScript) };
 }
 
@@ -115,7 +132,7 @@ function creatorProblems(
   const common = { member, span: spanOfCommand(member), causes: CAUSES };
   const has = (...options: string[]) => words.some(({ value }) => options.includes(value));
   if (!words.every(isKnown)) {
-    context.unchecked.push(text('whether the cluster would be created (a script decides)'));
+    context.unchecked.push(text('whether the cluster would be created ({0})', whyUnknown(words)));
     return [];
   }
   if (words.some(({ value }) => /^:\d+$/.test(value)))
@@ -138,7 +155,12 @@ function creatorProblems(
       : [],
   );
   if (tooFew) problems.push({ ...tooFew, ...common });
-  if (!has('--cluster-yes') && !input?.startsWith('yes') && !service.environment.has('REDISCLI_CLUSTER_YES'))
+  if (
+    !has('--cluster-yes') &&
+    !hasGap(input) &&
+    !input?.startsWith('yes') &&
+    !service.environment.has('REDISCLI_CLUSTER_YES')
+  )
     problems.push({
       ...common,
       rule: 'cluster-create-prompt',

@@ -13,19 +13,36 @@ const TOOL =
   /commander|insight|exporter|admin|browser|gui|[-_]ui|proxy|predixy|web|app|api|stat|monitor|test|bench/i;
 
 /** Whether a service seems to run a server or a client of Redis, whether or not its start is known. */
-function isRedis({ start, baseImage, service }: Member): boolean {
+export function isRedis(member: Member): boolean {
+  const { start, baseImage, service } = member;
   if (start.kind !== 'script' || imageNamed(baseImage)) return true;
   const command = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
   // An application may be named after the topology that it uses.
   const names = `${service.build && baseImage && !/^(?:alpine|debian|ubuntu|centos)/.test(baseImage) ? '' : service.name} ${baseImage.split('/').at(-1)}`;
   return (
-    command.some((word) => /(?:redis|valkey|keydb)-(?:server|sentinel|trib)|--cluster/.test(word)) ||
+    command.some((word) =>
+      /(?:redis|valkey|keydb)-(?:server|sentinel|trib)|--(?:cluster|replicaof|slaveof|sentinel$)/.test(word),
+    ) ||
+    isTestImage(member) ||
     (/redis|valkey|keydb|sentinel/i.test(names) && !TOOL.test(names))
   );
 }
 
+/** Client libraries test on images of their own, such as `redislabs/client-libs-test`, which variables turn into any shape. */
+const isTestImage = (member: Member): boolean =>
+  /redis|valkey|\?/i.test(member.baseImage) &&
+  !TOOL.test(member.service.name.replace(/test/gi, '')) &&
+  (/cluster|sentinel|replica|slave/i.test(member.service.name) || hasRoleVariable(member));
+
+const hasRoleVariable = ({ service }: Member): boolean =>
+  [...service.environment].some(
+    ([name, value]) =>
+      /^(?:REDIS|VALKEY)_(?:CLUSTER|NODES|REPLICATION_MODE)$/.test(name) &&
+      !/^(?:no|false|0|)$/.test(textOf(value)),
+  );
+
 /** Whether a service that is not known to be a server seems to set the others up. */
-function isHelper(member: Member): boolean {
+export function isHelper(member: Member): boolean {
   const { start, service } = member;
   if (start.kind !== 'script') return start.kind === 'creator';
   const words = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
@@ -53,19 +70,26 @@ export function groupsIn(setup: Setup, live: LiveState): Group[] {
   const whole = new CheckContext(setup, live, { shape: 'none', members: servers, helpers });
   const groups = [...clustersIn(whole), ...replicationsIn(whole)];
   const placed = new Set(groups.flatMap((group) => [...group.members, ...group.helpers]));
-  const isPlain = groups.length === 0 && servers.length + helpers.length < 2 && !servers.some(mayBeTopology);
+  const isPlain =
+    groups.length === 0 &&
+    servers.length + helpers.length < 2 &&
+    ![...servers, ...helpers].some(mayBeTopology);
   const rest = (all: readonly Member[]) => all.filter((one) => !placed.has(one));
   return isPlain ? [] : [...groups, { shape: 'none', members: rest(servers), helpers: rest(helpers) }];
 }
 
 /** One container may run a whole topology. */
-const mayBeTopology = ({ start, service, baseImage }: Member): boolean =>
-  start.kind === 'script' &&
-  /cluster|sentinel|replicaof|slaveof/i.test(
-    `${baseImage} ${service.meaning.get('entrypoint')} ${service.meaning.get('command')}`,
+function mayBeTopology(member: Member): boolean {
+  const { start, service, baseImage } = member;
+  if (start.kind === 'server') return start.isSentinel;
+  const written = `${service.name} ${baseImage} ${service.meaning.get('entrypoint')} ${service.meaning.get('command')}`;
+  return (
+    start.kind === 'script' &&
+    (/cluster|sentinel|replicaof|slaveof/i.test(written) || hasRoleVariable(member))
   );
+}
 
-const isClusterNode = (member: ServerMember): boolean =>
+export const isClusterNode = (member: ServerMember): boolean =>
   settingText(member, 'cluster-enabled')?.toLowerCase() === 'yes';
 
 /** Each service that creates a cluster has one of its own. The other nodes form one on each network. */

@@ -6,8 +6,6 @@ import type { CheckContext, Problem } from './check-context';
 import { networkOwner } from './reach';
 
 export function hostAliasProblems(context: CheckContext): Problem[] {
-  // A running engine has been asked.
-  if (context.isLive) return [];
   const usesOf = ({ start }: Member) => {
     const words =
       start.kind === 'server'

@@ -6,6 +6,7 @@ import { isKnown, spanOf } from '../../startup/traced';
 import { type Text, text } from '../../text';
 import type { Change } from '../change';
 import { indentAt, lineBreakOf, type ReadFile, standsAlone } from '../edit/text-edit';
+import { hasGap } from '../read/interpolate';
 import { type Directive, settingName, settingOf } from '../read/service-start';
 import type { ServerMember } from '../setup';
 import { type CheckContext, changeSetting, EXITS, type Problem, settingText } from './check-context';
@@ -207,7 +208,7 @@ function foreignAddress(context: CheckContext, member: ServerMember): Problem[] 
       isAddress(value) &&
       /^[1-9]/.test(value) &&
       !isBoundLocally([value]) &&
-      !networks.some(({ address }) => address === value),
+      !networks.some(({ address }) => address === value || hasGap(address)),
   );
   if (!bind || !foreign || isOnHost(context, member) || networks.length === 0) return undefined;
   return [

@@ -3,7 +3,7 @@
 import { isAddress } from '../../addresses/addresses';
 import { versionInTag } from '../../images/version-in-tag';
 import { spanOf } from '../../startup/traced';
-import { text } from '../../text';
+import { type Text, text } from '../../text';
 import { observedRole } from '../../topology';
 import { userAction } from '../../user-actions';
 import type { Change } from '../change';
@@ -21,6 +21,7 @@ import {
 import { namesMaster, replicaVariable } from './intentions';
 import { isIncomplete, type Link, linksIn } from './links';
 import { isDeadHost, isDecidedByFiles, portOf, sharedNetworks, workingAddresses } from './reach';
+import { whyUnknown } from './unset-variables';
 
 const LINK_FINDINGS = [
   'repoint',
@@ -77,24 +78,22 @@ const missingValue = ({ member, name, setting: written }: Link, master?: Member)
 });
 
 /** Whether the files do not tell where a link leads. That is noted as not checked. */
-function isUndecided(
-  context: CheckContext,
-  { member, setting: written, destination, address }: Link,
-): boolean {
-  const gap =
-    written && !destination
-      ? text('the master of {0} (a script decides)', nameOf(member))
-      : destination?.kind === 'unknown'
-        ? text(
-            'the master of {0} (it is not known what {1} starts)',
-            nameOf(member),
-            nameOf(destination.service),
-          )
-        : destination?.kind === 'outside' && !context.isLive
-          ? text('the master of {0} ({1} is outside the project)', nameOf(member), address)
-          : undefined;
-  if (gap) context.unchecked.push(gap);
-  return gap !== undefined;
+function isUndecided(context: CheckContext, link: Link): boolean {
+  const why = whyUndecided(context, link);
+  if (why) context.unchecked.push(text('the master of {0} ({1})', nameOf(link.member), why));
+  return why !== undefined;
+}
+
+function whyUndecided(
+  { isLive }: CheckContext,
+  { setting: written, destination, address }: Link,
+): Text | undefined {
+  if (written && !destination) return whyUnknown(written.values);
+  if (destination?.kind === 'unknown')
+    return isServer(destination.service)
+      ? text('a variable is not set')
+      : text('it is not known what {0} starts', nameOf(destination.service));
+  return destination?.kind === 'outside' && !isLive ? text('{0} is outside the project', address) : undefined;
 }
 
 /** A link among services of which none is evidently the master. */

@@ -1,5 +1,5 @@
 /** Whether replicas and sentinels could log in to their master after the next start. */
-import { isKnown } from '../../startup/traced';
+import { isKnown, type Word } from '../../startup/traced';
 import { text } from '../../text';
 import { userAction } from '../../user-actions';
 import { directivesNamed, settingOf } from '../read/service-start';
@@ -16,6 +16,7 @@ import {
 import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';
+import { whyUnknown } from './unset-variables';
 import { type Login, loginOfOwner, loginOfRepair, possiblePasswords, shownLogin } from './user-logins';
 
 export function loginProblems(context: CheckContext, roles: Roles | undefined): Problem[] {
@@ -82,7 +83,8 @@ function otherPasswords(context: CheckContext, master: ServerMember): Problem[] 
 
 /** A server without a password rejects the login that the other nodes send to their master. */
 function openReplicas(context: CheckContext, master: ServerMember): Problem[] {
-  if (!settingOf(master.start, 'requirepass') || hasUsers(master, undefined)) return [];
+  if (!settingOf(master.start, 'requirepass')?.values.every(isKnown) || hasUsers(master, undefined))
+    return [];
   return context.data
     .filter((member) => !settingOf(member.start, 'requirepass') && !hasUsers(member, undefined))
     .filter((member) => settingText(member, 'replica-priority') !== '0')
@@ -141,6 +143,13 @@ function writtenLogin(member: ServerMember, masterName: string | undefined, to: 
   return { userName, passwordName, user, password, isByUser };
 }
 
+/** Whether two passwords are one variable, so that they are equal whatever its value is. */
+const isSameVariable = (words: readonly Word[]): boolean =>
+  words.length === 2 &&
+  words.every(
+    ({ chars }) => chars.length === 1 && chars[0]?.unset && chars[0].unset === words[0]?.chars[0]?.unset,
+  );
+
 /** The login that a node needs at `to`; undefined if it cannot be told or does not matter. Notes what was not checked. */
 function wantedLogin(
   context: CheckContext,
@@ -159,8 +168,8 @@ function wantedLogin(
   const words = [wanted?.password, password?.values[0]].flatMap((one) =>
     typeof one === 'object' ? one : [],
   );
-  if (!words.every(isKnown))
-    context.unchecked.push(text('the password of {0} (a script decides)', nameOf(member)));
+  if (!words.every(isKnown) && !isSameVariable(words))
+    context.unchecked.push(text('the password of {0} ({1})', nameOf(member), whyUnknown(words)));
   if (!wanted && !context.isLive)
     context.unchecked.push(text('the login of {0} (ACL users decide)', nameOf(member)));
   if (!wanted && context.troublesOf(member).length > 0)

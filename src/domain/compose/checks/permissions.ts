@@ -10,14 +10,12 @@ import type { ServerMember } from '../setup';
 import { type CheckContext, dataFolder, isScaled, type Problem, settingText } from './check-context';
 
 export const permissionProblems = (context: CheckContext): Problem[] =>
-  context.isLive
-    ? []
-    : context.nodes.flatMap((member) => [
-        ...[
-          member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member),
-        ].filter((one) => one !== undefined),
-        ...foreignFolders(context, member),
-      ]);
+  context.nodes.flatMap((member) => [
+    ...[member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member)].filter(
+      (one) => one !== undefined,
+    ),
+    ...foreignFolders(context, member),
+  ]);
 
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
   imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);

@@ -3,8 +3,10 @@ import { isAddress, isBoundLocally, isLocalhost, isPublic } from '../../addresse
 import { isInSubnet } from '../../addresses/subnets';
 import { isHostAlias } from '../../grouping/address-resolver';
 import type { NodeSnapshot } from '../../snapshot';
+import { imageNamed } from '../../startup/images';
 import { nodeAt } from '../../topology';
 import { oncePer } from '../../util/cache';
+import { hasGap } from '../read/interpolate';
 import type { Service } from '../read/project';
 import { isServer, type Member } from '../setup';
 import { type CheckContext, settingText } from './check-context';
@@ -16,7 +18,7 @@ export type Reach =
   | { readonly kind: 'apart'; readonly member: Member }
   /** `outside`: it may be a server that the files do not define. */
   | { readonly kind: 'nowhere' | 'outside'; readonly member?: undefined }
-  /** The address is that of a service whose ports are not known. */
+  /** The address is that of a service whose ports are not known, or may be one that a variable decides. */
   | { readonly kind: 'unknown'; readonly service: Member; readonly member?: undefined };
 
 export const portsOf = oncePer(readPorts);
@@ -87,10 +89,19 @@ export function reach(context: CheckContext, from: Member, written: string, port
     const member = listening.find((one) => isOnHost(context, one)) ?? published;
     return member ? { kind: 'fixed', member } : { kind: 'outside' };
   };
-  if (isLocalhost(host))
-    return isOnHost(context, from)
-      ? onHost()
-      : (first('fixed', (one) => owner(one) === owner(from)) ?? { kind: 'nowhere' });
+  if (isLocalhost(host)) {
+    if (isOnHost(context, from)) return onHost();
+    const isBeside = (one: Member): boolean => owner(one) === owner(from);
+    const unread = context.setup.members.find(
+      (one) =>
+        one !== from &&
+        !context.isLive &&
+        one.start.kind === 'script' &&
+        isBeside(one) &&
+        (hasGap(one.baseImage) || imageNamed(one.baseImage)),
+    );
+    return first('fixed', isBeside) ?? (unread ? { kind: 'unknown', service: unread } : { kind: 'nowhere' });
+  }
   const isAlias = isHostAlias(host) && (mapped !== undefined || context.live.hasHostAlias);
   if (isAlias || hostAddressesOf(context).includes(host)) return onHost();
   const found = isAddress(host)
@@ -106,11 +117,34 @@ export function reach(context: CheckContext, from: Member, written: string, port
   if (member && !isInternal) return { kind: 'fixed', member };
   const service = serviceAt(context, from, host);
   if (service && !isServer(service) && !service.node) return { kind: 'unknown', service };
+  const possible = service
+    ? undefined
+    : context.setup.members.find((one) => mayHave(one.service, host, context));
+  if (possible) return { kind: 'unknown', service: possible };
   return {
     kind: (isAddress(host) ? isPublic(host) : host.includes('.') && !isHostAlias(host))
       ? 'outside'
       : 'nowhere',
   };
+}
+
+/** Whether a variable that is not set may give a service a name or an address, or its network a gateway. */
+function mayHave(
+  { unsetVariables, hostnames, networks }: Service,
+  host: string,
+  { setup }: CheckContext,
+): boolean {
+  if (unsetVariables.length === 0) return false;
+  const pools = setup.projects
+    .flatMap((project) => project.networks)
+    .flatMap(({ subnet, gateway }) => [subnet, gateway]);
+  if (isAddress(host)) return [...networks.map(({ address }) => address), ...pools].some(hasGap);
+  return [...hostnames, ...networks.flatMap(({ aliases }) => aliases)].filter(hasGap).some((name) =>
+    name
+      .toLowerCase()
+      .split('?')
+      .every((part) => host.toLowerCase().includes(part)),
+  );
 }
 
 /** The addresses at which a container finds the machine. */

@@ -1,11 +1,12 @@
 /** Compose starts nothing if a server names a network or a service that the project lacks. */
 import { text } from '../../text';
+import { hasGap } from '../read/interpolate';
 import { valueAt } from '../read/yaml-tree';
 import type { CheckContext, Problem } from './check-context';
 
-export function undefinedReferences({ setup, group, isLive }: CheckContext): Problem[] {
+export function undefinedReferences({ setup, group }: CheckContext): Problem[] {
   const [project] = setup.projects;
-  if (isLive || !project) return [];
+  if (!project) return [];
   const services = new Set([...project.services, ...project.inactive].map(({ name }) => name));
   return [...group.members, ...group.helpers].flatMap((member) => {
     const { networks, dependsOn, definitions } = member.service;
@@ -16,18 +17,20 @@ export function undefinedReferences({ setup, group, isLive }: CheckContext): Pro
         .map(({ key }) => ({ name: key, span: written })),
       ...[...dependsOn].filter(([name]) => !services.has(name)).map(([name, { span }]) => ({ name, span })),
     ];
-    return missing.map(
-      ({ name, span }): Problem => ({
-        rule: 'undefined-reference',
-        setting: name,
-        // The file may be meant to be given together with another one.
-        isUncertain: true,
-        what: (names) => text('{0} would not start, because the project does not define {1}', names, name),
-        member,
-        span,
-        changes: [],
-        advice: text('Define it, or add the file that does with “-f”.'),
-      }),
-    );
+    return missing
+      .filter(({ name }) => !hasGap(name))
+      .map(
+        ({ name, span }): Problem => ({
+          rule: 'undefined-reference',
+          setting: name,
+          // The file may be meant to be given together with another one.
+          isUncertain: true,
+          what: (names) => text('{0} would not start, because the project does not define {1}', names, name),
+          member,
+          span,
+          changes: [],
+          advice: text('Define it, or add the file that does with “-f”.'),
+        }),
+      );
   });
 }

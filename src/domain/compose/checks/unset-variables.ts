@@ -1,45 +1,95 @@
-/** Variables that the project leaves to the shell, or to a `.env` file that is not there. */
-import { text } from '../../text';
-import type { Service, UnsetVariable } from '../read/model';
+/** Drops what would be concluded from a variable that is not set. */
+
+import type { Word } from '../../startup/traced';
+import { type Text, text } from '../../text';
+import type { Change } from '../change';
+import { hasGap } from '../read/interpolate';
+import type { LintRule } from '../rules';
+import { isServer } from '../setup';
 import type { CheckContext, Problem } from './check-context';
+import { isHelper, isRedis } from './groups';
+import { networkOwner } from './reach';
 
-const unsetIn = ({ unsetVariables }: Service): UnsetVariable[] =>
-  unsetVariables.filter(({ usedIn }) =>
-    /^(?:image|command|entrypoint)$|REDIS|VALKEY|SENTINEL|MASTER|PASS|HOST|PORT|IP\b/.test(usedIn),
-  );
-
-/**
- * With values for its unset variables, the files may define another topology. So no problem is certain, and nothing is
- * changed.
- */
-export function withUnsetVariables(context: CheckContext, problems: readonly Problem[]): Problem[] {
-  const { members, helpers } = context.group;
-  // A running project shows the values with which it was started.
-  const users = context.isLive
-    ? []
-    : [...members, ...helpers].filter(({ service }) => unsetIn(service).length > 0);
-  if (users.length === 0) return [...problems];
-  const unset = users.flatMap((member) =>
-    unsetIn(member.service).map(
-      ({ name, span }): Problem => ({
-        rule: 'missing-value',
-        isUncertain: true,
-        what: (names) =>
-          text('{0} would start with an empty {1}, unless the shell sets that variable', names, name),
-        member,
-        span,
-        changes: [],
-        advice: text('Set {0} in .env, or give it a default.', name),
-      }),
-    ),
-  );
-  const others = problems
-    .filter(({ rule, member }) => rule !== 'missing-value' || !users.includes(member))
-    .map((one) => ({
-      ...one,
-      isUncertain: true,
-      changes: [],
-      advice: one.changes.length > 0 ? undefined : one.advice,
-    }));
-  return [...unset, ...others];
+interface Dependence {
+  /** Rules of which nothing can be said. */
+  readonly unknown: readonly LintRule[];
+  /** Rules whose warnings may be due to the variable, and whose fixes may be wrong with it. */
+  readonly doubtful: readonly LintRule[];
 }
+
+/** By the key of a service in which the variable is used. */
+const DEPENDENCES: Readonly<Record<string, Dependence>> = {
+  image: {
+    unknown: ['sentinel-resolve-hostnames', 'hostname-lookup', 'protected-mode', 'cluster-bus-protection'],
+    doubtful: ['file-permissions'],
+  },
+  ports: {
+    unknown: ['announce-address'],
+    doubtful: [
+      'bind',
+      'protected-mode',
+      'cluster-bus-protection',
+      'sentinel-quorum',
+      'sentinel-known-nodes',
+      'host-alias',
+    ],
+  },
+  networks: { unknown: ['no-shared-network', 'unstable-address'], doubtful: ['hostname-lookup'] },
+  scale: {
+    unknown: ['sentinel-quorum', 'cluster-not-created'],
+    doubtful: ['hostname-lookup', 'unstable-address', 'cluster-create-nodes'],
+  },
+  depends_on: { unknown: [], doubtful: ['missing-file'] },
+};
+
+/** Rules that compare an address with those of the other services, and with their ports. */
+const OF_ADDRESSES: readonly LintRule[] = ['master-address', 'cluster-create-nodes'];
+
+/** Whether a change would write what stands for an unknown value. */
+function writesGap(change: Change): boolean {
+  if (change.kind === 'setting')
+    return change.values?.some((one) => typeof one === 'string' && hasGap(one)) === true;
+  return (
+    change.kind === 'key' &&
+    !change.replacesStart &&
+    hasGap(JSON.stringify(change.value).replace(/\$\{[^}]*\}/g, ''))
+  );
+}
+
+export function withoutGuesses(context: CheckContext, problems: readonly Problem[]): Problem[] {
+  const { members, helpers } = context.group;
+  const services = [...members, ...helpers].flatMap(({ service }) => [
+    service,
+    networkOwner(context, service),
+  ]);
+  const keys = new Set(services.flatMap(({ unsetVariables }) => unsetVariables.map(({ usedIn }) => usedIn)));
+  const dependences = Object.entries(DEPENDENCES).flatMap(([key, one]) => (keys.has(key) ? one : []));
+  // A server that is not read may be the master, on any port.
+  const hasUnread = context.setup.members.some(
+    (one) =>
+      (one.service.unsetVariables.length > 0 || one.service.missingEnvFile) &&
+      !isServer(one) &&
+      isRedis(one) &&
+      !isHelper(one),
+  );
+  return problems.flatMap((problem) => {
+    const { rule, changes, isUncertain } = problem;
+    const isOfAddress = OF_ADDRESSES.includes(rule) && (hasUnread || (isUncertain && keys.has('ports')));
+    const isDoubtful = isOfAddress || dependences.some(({ doubtful }) => doubtful.includes(rule));
+    if ((isDoubtful && isUncertain) || dependences.some(({ unknown }) => unknown.includes(rule))) return [];
+    const isWithheld = changes.length > 0 && (isDoubtful || (keys.size > 0 && changes.some(writesGap)));
+    return isWithheld
+      ? {
+          ...problem,
+          changes: [],
+          advice: text('This is not fixed, because the cure depends on a variable that is not set.'),
+        }
+      : problem;
+  });
+}
+
+/** Why a value is unknown, for what was not checked. */
+export const whyUnknown = (words: readonly Word[]): Text =>
+  words.some(({ chars }) => chars.some(({ isUnknown, unset }) => isUnknown && unset))
+    ? text('a variable is not set')
+    : text('a script decides');

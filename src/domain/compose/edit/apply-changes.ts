@@ -3,15 +3,17 @@
  * change and no other. That one check covers anchors, variables and files that several services share.
  */
 import { Failure } from '../../failure';
-import { isBelow } from '../../observed/evidence';
-import { imageNamed } from '../../startup/images';
 import { textOf } from '../../startup/traced';
 import { groupBy } from '../../util/group-by';
 import { type Change, plainValue } from '../change';
+import { isRedis } from '../checks/groups';
 import { copiesPassword } from '../passwords';
+import { mayMount } from '../read/container-files';
+import { imageInFiles } from '../read/dockerfile';
+import type { Service } from '../read/model';
 import { directivesNamed, settingName, settingOf } from '../read/service-start';
 import { listOf, plainOf, valueAt } from '../read/yaml-tree';
-import { isSame, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { isSame, isServer, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
 import { type Candidate, copyPath, EditCandidates } from './edit-candidates';
 import { withEdits } from './text-edit';
 
@@ -80,6 +82,7 @@ export class Editor {
       const isHarmless =
         changesNothingElse(draft.setup, next.setup, allowed, step) &&
         (step.replacesStart || !reachesUnknownServer(draft.setup, candidate)) &&
+        keepsUnknownText(draft.setup, next.setup) &&
         !copiesPassword(draft.setup, next.setup);
       if (isHarmless) return next;
     }
@@ -209,29 +212,41 @@ function concerns(change: Change, aspect: string): boolean {
   }
 }
 
+/** The services of inactive profiles, unless they are among the members. */
+const unreadInactive = ({ projects }: Setup): Service[] =>
+  projects.flatMap(({ inactive, isCheckout }) => (isCheckout ? [] : inactive));
+
 /** Whether an edited file is mounted by a node whose settings are unknown, so that nobody can tell what it would change there. */
-function reachesUnknownServer({ members, projects }: Setup, candidate: Candidate): boolean {
+function reachesUnknownServer(setup: Setup, candidate: Candidate): boolean {
+  const { members, projects } = setup;
   const own = projects.flatMap(({ roots, variableFiles }) => [
     ...roots.map(({ span }) => span.file),
     ...variableFiles,
   ]);
-  const files = candidate
-    .map(({ file }) => file.replaceAll('\\', '/'))
-    .filter((_, i) => !own.includes(candidate[i]?.file ?? ''));
-  return members
-    .filter(({ node, start, baseImage }) => start.kind !== 'server' && (node || imageNamed(baseImage)))
-    .filter(({ node, start }) => node || start.kind !== 'creator')
-    .flatMap(({ service }) => service.mounts)
-    .some(
-      ({ kind, source }) =>
-        kind === 'bind' && files.some((file) => isBelow(file, source.replaceAll('\\', '/'))),
-    );
+  const files = candidate.map(({ file }) => file).filter((file) => !own.includes(file));
+  const unknown = members
+    .filter((one) => !isServer(one) && (one.node || (isRedis(one) && one.start.kind !== 'creator')))
+    .map(({ service }) => service);
+  const inactive = unreadInactive(setup).filter((one) =>
+    /redis|valkey/i.test(imageInFiles(one, setup.machine).base),
+  );
+  return [...unknown, ...inactive].some((service) => files.some((file) => mayMount(service, file)));
 }
+
+/** Nobody can tell what an edit does to a value that has an unknown part. */
+const keepsUnknownText = (before: Setup, after: Setup): boolean =>
+  before.members.every(({ service }) =>
+    service.unsetVariables.every(({ name, within }) =>
+      memberOf(after, service)?.service.unsetVariables.some(
+        (one) => one.name === name && one.within === within,
+      ),
+    ),
+  );
 
 function changesNothingElse(before: Setup, after: Setup, allowed: readonly Change[], step: Change): boolean {
   // A service of an inactive profile may share an anchor or a variable with the others.
-  const inactive = ({ projects }: Setup): string =>
-    JSON.stringify(projects.flatMap((project) => project.inactive).map(({ meaning }) => [...meaning]));
+  const inactive = (setup: Setup): string =>
+    JSON.stringify(unreadInactive(setup).map(({ meaning }) => [...meaning]));
   const isAsMeant = (old: string | undefined, current: string | undefined): boolean =>
     old === current ||
     allowed.some(

@@ -15,16 +15,22 @@ export interface LintResult {
   readonly services: readonly string[];
 }
 
+/** Whether only running servers can complete the verdict. */
+export const isPartial = ({ notChecked, problems }: LintResult): boolean =>
+  notChecked.length > 0 || problems.some(({ setting }) => setting === 'variables');
+
 export interface LintProblem {
   /** The same for this problem after an edit elsewhere in the files. */
   readonly id: string;
   readonly rule: LintRule;
+  /** What it is about, if a service can have several problems of this rule. */
+  readonly setting: string | undefined;
   /** An error is certain from the files. A warning depends on the machine, or on how the project is used. */
   readonly severity: 'error' | 'warning';
   /** One sentence, without a full stop. */
   readonly what: Text;
   readonly place: Place;
-  /** The services that have this problem because of this one place. */
+  /** The services that have this problem. Those of an error have it because of this one place. */
   readonly services: readonly string[];
   /** Whether a fix can be tried. It may still turn out to be impossible. */
   readonly mayBeFixed: boolean;

@@ -12,17 +12,18 @@ import {
   type Problem,
   withoutServers,
 } from '../checks/check-context';
-import { checkStart, type StartCheck } from '../checks/check-start';
-import { groupsIn } from '../checks/groups';
+import type { StartCheck } from '../checks/check-start';
 import { type Cured, canBePatched, cure } from '../cure';
 import { byHand, type FileFacts, joinedByService, patchOf, shownSpan } from '../describe-problems';
 import { type Draft, Editor } from '../edit/apply-changes';
 import { maskedText, passwordMask } from '../passwords';
-import type { BeforeAndAfter } from '../read/compare-readings';
+import { hasGap } from '../read/interpolate';
 import { UnreadableFile } from '../read/limits';
+import { UnknownPath } from '../read/load';
 import type { Machine, Project, ProjectLabels } from '../read/project';
 import type { LintRule } from '../rules';
-import { isServer, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { isServer, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { checkFiles, type FilesCheck } from './check-files';
 import { fixTitle } from './fix-title';
 import type { LintFix, LintProblem, LintResult } from './lint-result';
 
@@ -49,12 +50,15 @@ function refuseOtherEncodings({ projects, machine }: Setup): void {
   }
 }
 
+const judgedIn = ({ groups }: StartCheck): Member[] =>
+  groups.flatMap(({ members, helpers }) => [...members, ...helpers]);
+
 export class Linter {
   readonly result: LintResult;
   readonly #sources: SetupSources;
   readonly #live: LiveState;
   readonly #original: Draft;
-  readonly #check: StartCheck;
+  readonly #check: FilesCheck;
   /** Each shown problem stands for one of each of its services. */
   readonly #parts = new WeakMap<LintProblem, readonly Problem[]>();
   readonly #fixed = new WeakMap<LintFix, Setup>();
@@ -65,11 +69,19 @@ export class Linter {
     private readonly machine: Machine & FileFacts,
     { ignore, hostInterfaces }: LintSettings,
   ) {
-    this.#sources = { projects: [labels], containers: [], nodes: [], machine, resolved: [] };
+    this.#sources = {
+      projects: [{ ...labels, isCheckout: true }],
+      containers: [],
+      nodes: [],
+      machine,
+      resolved: [],
+    };
     this.#live = { ...withoutServers(hostInterfaces), ignored: ignore };
     this.#original = { setup: readSetup(this.#sources), files: new Map() };
     refuseOtherEncodings(this.#original.setup);
-    this.#check = checkStart(this.#original.setup, this.#live);
+    this.#check = checkFiles(this.#original.setup, this.#live);
+    const failure = judgedIn(this.#check).find(({ service }) => service.failure)?.service.failure;
+    if (failure && !(failure instanceof UnknownPath)) throw failure;
     this.result = this.#resultOf(this.#check, this.#original.setup);
   }
 
@@ -80,7 +92,7 @@ export class Linter {
       new Editor(this.#sources, this.machine.mayWrite),
       this.#original,
       this.#check,
-      ({ setup }) => checkStart(setup, this.#live),
+      ({ setup }) => checkFiles(setup, this.#live),
       (problem) => keys?.has(keyOf(problem)) ?? true,
     );
     const patch = patchOf(this.#original, cured.draft, this.machine);
@@ -101,15 +113,23 @@ export class Linter {
     return fix;
   }
 
-  /** The project before and after one of its fixes, and what hides the passwords of both. */
-  projectsOf(fix: LintFix): BeforeAndAfter & { readonly mask: (text: string) => string } {
+  /** The project, with the profiles that start what was not checked. */
+  get project(): Project {
+    return { ...(this.#original.setup.projects[0] as Project), profiles: this.#check.uncheckedProfiles };
+  }
+
+  /** Whether the files lack something that Compose may insist on, or have a service that cannot be read. */
+  get isIncomplete(): boolean {
+    return this.#original.setup.members.some(
+      ({ service }) =>
+        service.failure || service.missingEnvFile || [...service.meaning.values()].some(hasGap),
+    );
+  }
+
+  /** Hides the passwords of the project, before and after one of its fixes. */
+  maskFor(fix: LintFix): (text: string) => string {
     const { setup } = this.#original;
-    const fixed = this.#fixed.get(fix) ?? setup;
-    return {
-      before: setup.projects[0] as Project,
-      after: fixed.projects[0] as Project,
-      mask: passwordMask([setup, fixed]),
-    };
+    return passwordMask([setup, this.#fixed.get(fix) ?? setup]);
   }
 
   /** @param cured set if the problems are those that a fix has left */
@@ -117,9 +137,10 @@ export class Linter {
     const { machine } = setup;
     const mask = passwordMask([setup]);
     const masked = (one: Text): Text => maskedText(one, mask);
+    // Each error is marked where it has to be corrected. A warning is said once, however many services have it.
     const identity = (one: Problem): string => {
       const { file, start } = shownSpan(one, machine);
-      return `${file} ${start} ${render(one.what(''))}`;
+      return `${one.rule} ${render(one.what(''))} ${one.isUncertain ? '' : `${file} ${start}`}`;
     };
     const problems = groupBy(check.problems, identity).map((alike) => {
       const [first] = alike;
@@ -127,6 +148,7 @@ export class Linter {
       const problem: LintProblem = {
         id: mask(keyOf(first)),
         rule: first.rule,
+        setting: first.setting && mask(first.setting),
         severity: alike.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
         what: masked(first.what(namesOf(alike.map(({ member }) => member)))),
         place: placeOf(span, machine.read(span.file) ?? ''),
@@ -137,7 +159,7 @@ export class Linter {
       this.#parts.set(problem, alike);
       return problem;
     });
-    const judged = groupsIn(setup, this.#live).flatMap(({ members, helpers }) => [...members, ...helpers]);
+
     return {
       problems: problems.toSorted(
         ({ place: a }, { place: b }) =>
@@ -147,7 +169,7 @@ export class Linter {
         masked,
       ),
       ignored: new Set(check.ignored.map(identity)).size,
-      services: [...new Set(judged.map(nameOf))],
+      services: [...new Set(judgedIn(check).map(nameOf))],
     };
   }
 

@@ -5,6 +5,7 @@ import { contentOf, fileContent } from '../../startup/content';
 import { type Image, type ImageDefaults, imageNamed, inStockImage } from '../../startup/images';
 import { getOrCreate } from '../../util/cache';
 import { imageInFiles, type Step } from './dockerfile';
+import { hasGap } from './interpolate';
 import type { Machine, Service, ServiceMount } from './project';
 
 export { containerPath, type ImageDefaults };
@@ -18,6 +19,14 @@ export const sourceOf = ({ source, target }: ServiceMount, path: string, machine
 
 export const mountAt = ({ mounts }: Pick<Service, 'mounts'>, path: string): ServiceMount | undefined =>
   mounts.filter(({ target }) => isBelow(path, target)).sort((a, b) => b.target.length - a.target.length)[0];
+
+/** Whether a service sees a file of the machine, or would with some value of a variable that is not set. */
+export const mayMount = ({ mounts }: Service, file: string): boolean =>
+  mounts.some(
+    ({ kind, source }) =>
+      hasGap(source) ||
+      (kind === 'bind' && isBelow(file.replaceAll('\\', '/'), source.replaceAll('\\', '/'))),
+  );
 
 /** Whether what a container writes there outlasts `down` and `up`. */
 export function isKept(service: Service, path: string): boolean {

@@ -1,8 +1,8 @@
 /** `.env` files, and those in `env_file`, as Compose parses them. */
 import { type Char, type Traced, traceFile } from '../../startup/traced';
 import { text } from '../../text';
-import { interpolate, type Lookup } from './interpolate';
-import { type Budget, cachedByContent, UnreadableFile } from './limits';
+import { type Interpolation, interpolate, type Lookup } from './interpolate';
+import { cachedByContent, UnreadableFile } from './limits';
 
 interface Assignment {
   readonly name: string;
@@ -20,19 +20,20 @@ export interface EnvFile {
 
 /**
  * Adds the variables of an env file to those of the files before it.
- * @param outer the variables that it may refer to, which come before those of any env file
+ * @param scope has the variables that it may refer to, which come before those of any env file
  * @throws UnreadableFile
  */
 export function readEnvFile(
   { path, content, isRaw }: EnvFile,
   variables: Map<string, Traced>,
-  outer: Lookup,
-  budget: Budget,
+  scope: Interpolation,
 ): void {
+  const { variables: outer, budget } = scope;
   budget.spend(content.length, { file: path, start: 0, end: 0 });
   const lookUp: Lookup = (name) => outer(name) ?? variables.get(name);
   for (const { name, value, isLiteral } of (isRaw ? rawAssignmentsIn : assignmentsIn)(path, content)) {
-    const resolved = value && !isLiteral ? interpolate(value, lookUp, budget) : (value ?? outer(name));
+    const resolved =
+      value && !isLiteral ? interpolate(value, { ...scope, variables: lookUp }) : (value ?? outer(name));
     if (resolved) variables.set(name, resolved);
   }
 }

@@ -1,11 +1,13 @@
 /** `$NAME` and `${NAME:-default}` in Compose's values and env files (compose-spec, "Interpolation"). */
 import {
   type Char,
+  hasUnknown,
   type Span,
   spanOf,
   substituted,
   type Traced,
   textOf,
+  unknownValue,
   withoutEmptyMarks,
 } from '../../startup/traced';
 import { text } from '../../text';
@@ -15,11 +17,22 @@ export type Lookup = (name: string) => Traced | undefined;
 
 const START = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
 
+export interface Interpolation {
+  readonly variables: Lookup;
+  readonly budget: Budget;
+  /** Whether a variable that is not set is unknown. Otherwise it is empty, as for Compose. */
+  readonly isUnsetUnknown?: boolean | undefined;
+}
+
+/** Whether a name, an address or a path has an unknown part, for which a question mark stands. */
+export const hasGap = (value: string | undefined): boolean => value?.includes('?') === true;
+
 /**
- * A variable that is required but not set counts as empty: the user's shell may define it.
+ * A variable that is required but not set is no error: the user's shell may define it.
  * @throws UnreadableFile
  */
-export function interpolate(source: Traced, lookUp: Lookup, budget: Budget, depth = 0): Traced {
+export function interpolate(source: Traced, scope: Interpolation, depth = 0): Traced {
+  const { variables: lookUp, budget, isUnsetUnknown } = scope;
   if (!source.some(({ char }) => char === '$')) return source;
   const chars = withoutEmptyMarks(source);
   const written = textOf(chars);
@@ -48,14 +61,16 @@ export function interpolate(source: Traced, lookUp: Lookup, budget: Budget, dept
     const isSet = value !== undefined && (!operator.startsWith(':') || value.some(({ char }) => char !== ''));
     const takesOther = operator.endsWith('-') ? !isSet : operator.endsWith('+') && isSet;
     const result = takesOther
-      ? interpolate(chars.slice(index + start.length, done - 1), lookUp, budget, depth + 1)
-      : (value ?? []);
+      ? interpolate(chars.slice(index + start.length, done - 1), scope, depth + 1)
+      : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownValue() : []));
     // Each character remembers every definition that it has come through.
     budget.spend(
       result.reduce((size, { spans }) => size + 1 + spans.length, 0),
       at,
     );
-    parts.push(substituted(result, chars.slice(index, done), name, value === undefined ? name : undefined));
+    // In `${A:-$B}`, the variable that is missing is B.
+    const isOwn = value === undefined && !(takesOther && hasUnknown(result));
+    parts.push(substituted(result, chars.slice(index, done), name, isOwn ? name : undefined));
   }
   parts.push(chars.slice(done));
   return parts.flat();

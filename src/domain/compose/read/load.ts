@@ -4,6 +4,7 @@ import { type Span, type Traced, textOf, untraced } from '../../startup/traced';
 import { text } from '../../text';
 import { readEnvFile } from './env-file';
 import type { Lookup } from './interpolate';
+import { hasGap } from './interpolate';
 import { Budget, FILE_SIZE, MAX_DEPTH, tooDeep, tooLarge } from './limits';
 import { inLongForm, merge, withoutReset } from './merge';
 import type { Machine, ProjectLabels } from './model';
@@ -25,12 +26,17 @@ import { readYaml, valueAt, type YamlMap } from './yaml-tree';
 /** The keys at the top of a file whose entries have names. Only these are included. */
 export const SECTIONS = ['services', 'networks', 'volumes', 'configs', 'secrets', 'models'];
 
+/** Nothing is wrong with the project, but it cannot be read without the user's variables. */
+export class UnknownPath extends Failure {}
+
 export class Loader {
   /** The top-level maps of the project's own and the included files, in the order in which they override each other. */
   readonly roots: YamlMap[] = [];
   readonly composeFiles = new Set<string>();
   readonly variableFiles = new Set<string>();
   readonly budget: Budget;
+  /** By service: why a part of it was left out. */
+  readonly failures = new Map<string, Failure>();
   /** The variables and folder of the project's own files, as opposed to included ones. */
   readonly scope: Scope;
   /** `COMPOSE_PROJECT_NAME` before Compose sets it to the project's name; empty if it is not set. */
@@ -56,6 +62,7 @@ export class Loader {
     this.scope = {
       folder,
       budget: this.budget,
+      isUnsetUnknown: labels.isCheckout,
       variables: (name) => (name === 'COMPOSE_PROJECT_NAME' ? untraced(project) : variables(name)),
     };
   }
@@ -73,12 +80,25 @@ export class Loader {
         );
       const own = this.#withIncluded(rootValue(root, scope), depth);
       this.roots.push(root);
-      const later = withServices(own, (_, name) => this.#withBase(name, own, 0)?.service);
+      const later = withServices(own, (_, name) =>
+        this.partOf(name, () => this.#withBase(name, own, 0)?.service),
+      );
       merged = withServices(merged ? merge(withoutReset(merged, root), later, []) : later, inLongForm);
       // Each document copies all that came before it.
       if (this.roots.length > 1) this.budget.spend(countOf(merged), root.span);
     }
     return merged;
+  }
+
+  /** Reads a part of a service. In a checkout, a failure is only noted, and gives undefined. @throws Failure */
+  partOf<T>(service: string, read: () => T): T | undefined {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof Failure) || this.budget.isSpent || !this.labels.isCheckout) throw error;
+      if (!this.failures.has(service)) this.failures.set(service, error);
+      return undefined;
+    }
   }
 
   /** Adds the variables of an env file. @throws Failure */
@@ -91,7 +111,8 @@ export class Loader {
     const trouble = this.machine.troubleWith?.(path);
     if (trouble === 'utf16') throw new Failure(text('{0} is saved as UTF-16, but Compose needs UTF-8', path));
     if (isOptional && !trouble && this.machine.read(path) === undefined) return;
-    readEnvFile({ path, content: this.#content(path), isRaw }, variables, outer, this.budget);
+    const scope = { variables: outer, budget: this.budget, isUnsetUnknown: this.labels.isCheckout };
+    readEnvFile({ path, content: this.#content(path), isRaw }, variables, scope);
   }
 
   /** Like `readVariables`, for a service of an inactive profile, whose env files Compose does not open. */
@@ -109,12 +130,19 @@ export class Loader {
       this.readVariables({ path: this.machine.resolve(folder, '.env'), isOptional: true }, defined, outer);
     for (const path of envFiles)
       this.readVariables({ path, isOptional: path === '/dev/null' }, defined, outer);
-    return { folder, budget: this.budget, variables: (name) => outer(name) ?? defined.get(name) };
+    return {
+      folder,
+      budget: this.budget,
+      isUnsetUnknown: this.labels.isCheckout,
+      variables: (name) => outer(name) ?? defined.get(name),
+    };
   }
 
   #content(file: string): string {
     const content = this.machine.read(file);
     if (content !== undefined) return content;
+    if (this.labels.isCheckout && hasGap(file))
+      throw new UnknownPath(text('The path of a file depends on a variable that is not set'));
     const isTooLarge = this.machine.troubleWith?.(file) === 'tooLarge';
     throw new Failure(isTooLarge ? tooLarge(file) : text('{0} is missing or cannot be read', file));
   }

@@ -1,4 +1,6 @@
 /** What a Compose project is made of, once its files are merged. */
+
+import type { Failure } from '../../failure';
 import type { Span, Traced, Word } from '../../startup/traced';
 import type { YamlMap, YamlNode } from './yaml-tree';
 
@@ -14,6 +16,11 @@ export interface ProjectLabels {
   readonly chosenProfiles?: readonly string[] | undefined;
   /** Where Compose was run, and so the value of `PWD`. By default, the project's folder. */
   readonly shellFolder?: string;
+  /**
+   * Set if the files are read as a new checkout, which lacks what its owner supplies later. Variables that are not set are
+   * then unknown, and a service that cannot be read does not keep the others from being read.
+   */
+  readonly isCheckout?: boolean | undefined;
 }
 
 export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'folder';
@@ -129,8 +136,11 @@ export interface Build {
 /** A variable that is used without a default, and that neither a file nor this shell sets. */
 export interface UnsetVariable {
   readonly name: string;
-  /** `image`, `command`, `entrypoint`, or the name of the container's variable in which it is used. */
+  /** The key of the service, such as `command`, or the name of the container's variable in which it is used. */
   readonly usedIn: string;
+  readonly isInEnvironment: boolean;
+  /** The whole value that contains it. */
+  readonly within: string;
   readonly span: Span;
 }
 
@@ -151,6 +161,10 @@ export interface Service {
   /** What Compose drops from its command: all from the first operator of a shell on. */
   readonly dropped: { readonly key: 'entrypoint' | 'command'; readonly chars: Traced } | undefined;
   readonly unsetVariables: readonly UnsetVariable[];
+  /** The first of its env files that a checkout lacks. */
+  readonly missingEnvFile: { readonly path: string; readonly span: Span } | undefined;
+  /** Why a part of it could not be read in a checkout. That matters only if it belongs to a topology. */
+  readonly failure: Failure | undefined;
   readonly workingDir: string | undefined;
   readonly mounts: readonly ServiceMount[];
   /** Its `network_mode`, such as `host`; empty if it has networks of its own. */

@@ -1,5 +1,6 @@
 /** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
 import { spanOf, withoutEmptyMarks } from '../../startup/traced';
+import { hasGap } from './interpolate';
 import { type Budget, MAX_DEPTH, tooDeep, VALUE_SIZE } from './limits';
 import type { Machine, Service, ServiceMount } from './model';
 import { booleanOf, charsOf, fieldAt, itemsOf, stringAt, stringOf, type Value } from './values';
@@ -59,6 +60,12 @@ const tmpfsMount = (value: Value): ServiceMount => ({
 export const shortVolumeParts = (value: Value): string[] | undefined =>
   stringOf(value)?.match(/\p{L}:[^:]*|[^:]+/gu) ?? undefined;
 
+/** Nobody can look into it, as with a volume. Its place keeps it apart from other unknown sources. */
+const unknownSource = ({ node }: Value): Pick<ServiceMount, 'kind' | 'source'> => ({
+  kind: 'volume',
+  source: `?${node.span.start}`,
+});
+
 function volumeMount(value: Value, projectContext: ProjectContext): ServiceMount {
   const parts = shortVolumeParts(value);
   const source = parts ? parts.length > 1 && parts[0] : stringAt(value, 'source');
@@ -70,6 +77,7 @@ function volumeMount(value: Value, projectContext: ProjectContext): ServiceMount
   };
   const type = stringAt(value, 'type') ?? (/^([./~]|\\\\|\p{L}:)/u.test(source || '') ? 'bind' : 'volume');
   if (!source || type === 'tmpfs') return { ...common, kind: 'fresh', source: '' };
+  if (hasGap(source)) return { ...common, ...unknownSource(value) };
   if (type === 'bind') {
     const { folder } = value.scope;
     const span = spanOf(
@@ -110,6 +118,7 @@ function providedMount(
     variable: stringOf(variable),
     isSecret: section === 'secrets',
     span: value.node.span,
+    ...(hasGap(stringOf(file)) && unknownSource(value)),
   };
 }
 

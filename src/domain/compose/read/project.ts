@@ -92,7 +92,7 @@ function activeProfiles(
 
 function networkOf(key: string, projectContext: ProjectContext): Network {
   const pools = itemsOf(fieldAt(projectContext.model, 'networks', key, 'ipam', 'config'));
-  const pool = pools.find((one) => stringAt(one, 'subnet')?.includes('.'));
+  const pool = pools.find((one) => /[.?]/.test(stringAt(one, 'subnet') ?? ''));
   return {
     key,
     ...resourceOf(projectContext, 'networks', key),

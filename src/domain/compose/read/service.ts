@@ -1,11 +1,13 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
-import { type Traced, textOf, type Word, wordOf } from '../../startup/traced';
+import { type Traced, textOf, unknownValue, type Word, wordOf } from '../../startup/traced';
 import { droppedFrom, splitCommand } from './command-words';
+import { hasGap } from './interpolate';
 import { VALUE_SIZE } from './limits';
 import type { Loader } from './load';
 import { sequenceOf } from './merge';
-import type { Dependency, Service, ServiceNetwork, ServicePort, UnsetVariable } from './model';
+import type { Dependency, Service, ServiceNetwork, ServicePort } from './model';
 import { mountsOf, type ProjectContext, resourceOf } from './mounts';
+import { unsetVariablesOf } from './unset-variables';
 import {
   booleanOf,
   charsOf,
@@ -18,6 +20,7 @@ import {
   stringOf,
   stringsOf,
   type Value,
+  withFields,
 } from './values';
 import type { YamlEntry } from './yaml-tree';
 
@@ -33,13 +36,19 @@ export const profilesOf = (service: Value): string[] => [...new Set(stringsOf(fi
 
 /** @throws Failure */
 export function readService(definition: Definition, projectContext: ProjectContext, loader: Loader): Service {
-  const { name, merged, entries } = definition;
+  const { name, entries } = definition;
+  const meaning = new Map<string, string>();
+  const fields = fieldsOf(definition.merged);
+  for (const [key, value] of fields) {
+    const read = loader.partOf(name, () => JSON.stringify(plainValue(value)));
+    if (read === undefined) fields.delete(key);
+    else meaning.set(key, read);
+  }
+  const merged = withFields(definition.merged, fields);
   const networkMode = stringAt(merged, 'network_mode') ?? '';
   const networks = networkMode ? [] : networksOf(merged, projectContext);
-  const environment = environmentOf(definition, loader);
-  const meaning = new Map(
-    [...fieldsOf(merged)].map(([key, value]) => [key, JSON.stringify(plainValue(value))]),
-  );
+  const { environment, missingEnvFile } = environmentOf({ ...definition, merged }, loader);
+  const mounts = mountsOf(merged, projectContext);
   meaning.set(
     'environment',
     JSON.stringify([...environment].map(([key, value]) => `${key}=${textOf(value)}`).sort()),
@@ -61,9 +70,13 @@ export function readService(definition: Definition, projectContext: ProjectConte
     command: wordsOf(fieldAt(merged, 'command')),
     environment,
     dropped: droppedOf(merged),
-    unsetVariables: unsetVariablesOf(merged, environment, projectContext),
+    unsetVariables: loader.labels.isCheckout
+      ? unsetVariablesOf(merged, { environment, mounts, networks }, projectContext)
+      : [],
+    missingEnvFile,
+    failure: loader.failures.get(name),
     workingDir: stringAt(merged, 'working_dir'),
-    mounts: mountsOf(merged, projectContext),
+    mounts,
     networkMode,
     networks,
     hostnames: [name, ...['container_name', 'hostname'].flatMap((key) => stringAt(merged, key) ?? [])],
@@ -72,7 +85,7 @@ export function readService(definition: Definition, projectContext: ProjectConte
     ports: portsOf(fieldAt(merged, 'ports')),
     profiles: profilesOf(merged),
     dependsOn: dependenciesOf(merged),
-    scale: Number(stringAt(merged, 'scale') ?? stringAt(merged, 'deploy', 'replicas') ?? 1),
+    scale: scaleOf(merged),
     volumesFrom: stringsOf(fieldAt(merged, 'volumes_from')),
     meaning,
   };
@@ -108,22 +121,9 @@ const linksOf = (service: Value): Map<string, string> =>
     }),
   );
 
-function unsetVariablesOf(
-  service: Value,
-  environment: ReadonlyMap<string, Traced>,
-  { machine }: ProjectContext,
-): UnsetVariable[] {
-  const commands = ['image', 'entrypoint', 'command'].flatMap((key) =>
-    itemsOf(fieldAt(service, key)).map((item) => [key, charsOf(item) ?? []] as const),
-  );
-  return [...commands, ...environment].flatMap(([usedIn, chars]) =>
-    chars.flatMap(({ char, unset: name, spans }) => {
-      const span = spans.at(-1);
-      if (char !== '' || name === undefined || !span || machine.variables[name] !== undefined) return [];
-      const hasDefault = /^\$\{\w+:?[-+]/.test(machine.read(span.file)?.slice(span.start, span.end) ?? '');
-      return hasDefault ? [] : { name, usedIn, span };
-    }),
-  );
+function scaleOf(service: Value): number {
+  const written = stringAt(service, 'scale') ?? stringAt(service, 'deploy', 'replicas');
+  return hasGap(written) ? 1 : Number(written ?? 1);
 }
 
 function wordsOf(value: Value | undefined): Word[] | undefined {
@@ -144,7 +144,14 @@ function pairOf(item: Value): [string, Traced | undefined] {
   return [textOf(chars.slice(0, at)), at + 1 < chars.length ? chars.slice(at + 1) : [mark]];
 }
 
-function environmentOf({ merged, isActive }: Definition, loader: Loader): Map<string, Traced> {
+function environmentOf(
+  { name: service, merged, isActive }: Definition,
+  loader: Loader,
+): Pick<Service, 'environment' | 'missingEnvFile'> {
+  const {
+    machine,
+    labels: { isCheckout },
+  } = loader;
   const { variables } = loader.scope;
   const own = new Map<string, Traced | undefined>();
   const written = fieldAt(merged, 'environment');
@@ -153,22 +160,32 @@ function environmentOf({ merged, isActive }: Definition, loader: Loader): Map<st
     // Only in a list does a name alone pass on a variable of an included project.
     const value = given ?? (kindOf(written) === 'list' ? item.scope.variables : variables)(name);
     if (!given) loader.budget.spend(value?.length ?? 0, item.whole);
-    own.set(name, value);
+    const unknown =
+      isCheckout && !value
+        ? unknownValue().map((one) => ({ ...one, unset: name, spans: [item.whole] }))
+        : undefined;
+    own.set(name, value ?? unknown);
   }
   const files = itemsOf(fieldAt(merged, 'env_file')).map((item) => ({
-    path: loader.machine.resolve(item.scope.folder, stringAt(item, 'path') ?? stringOf(item) ?? ''),
+    span: item.written,
+    path: machine.resolve(item.scope.folder, stringAt(item, 'path') ?? stringOf(item) ?? ''),
     isRaw: stringAt(item, 'format') === 'raw',
     isOptional: booleanOf(fieldAt(item, 'required')) === false,
   }));
   const environment = new Map<string, Traced>();
   const outer = (name: string) => variables(name) ?? own.get(name);
+  const missing = files.filter(
+    ({ path, isOptional }) =>
+      isCheckout && !isOptional && machine.read(path) === undefined && !machine.troubleWith?.(path),
+  );
   for (const file of new Map(files.map((one) => [one.path, one])).values())
-    if (isActive) loader.readVariables(file, environment, outer);
+    if (missing.includes(file)) loader.variableFiles.add(file.path);
+    else if (isActive) loader.partOf(service, () => loader.readVariables(file, environment, outer));
     else loader.tryVariables(file, environment, outer);
   for (const [name, value] of own)
     if (value) environment.set(name, value);
     else environment.delete(name);
-  return environment;
+  return { environment, missingEnvFile: missing[0] };
 }
 
 function extraHostsOf(value: Value | undefined): Map<string, string> {

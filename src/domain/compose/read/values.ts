@@ -1,16 +1,13 @@
 /** The values of Compose files: YAML, with the variables and the folder that give it its meaning. */
 import { type Span, type Traced, textOf } from '../../startup/traced';
 import { oncePer } from '../../util/cache';
-import { interpolate, type Lookup } from './interpolate';
-import type { Budget } from './limits';
+import { type Interpolation, interpolate } from './interpolate';
 import type { Plain, YamlEntry, YamlItem, YamlMap, YamlNode, YamlScalar } from './yaml-tree';
 
 /** An included file has variables and a folder of its own. */
-export interface Scope {
+export interface Scope extends Interpolation {
   /** The folder from which relative paths start. */
   readonly folder: string;
-  readonly variables: Lookup;
-  readonly budget: Budget;
 }
 
 export interface Value {
@@ -101,7 +98,7 @@ export function charsOf(value: Value | undefined): Traced | undefined {
   if (value?.node.kind !== 'scalar' || value.node.isNull) return undefined;
   const { node, scope } = value;
   const printed = printedAs(node);
-  if (printed === node.text) return interpolate(node.chars, scope.variables, scope.budget);
+  if (printed === node.text) return interpolate(node.chars, scope);
   const spans = (node.chars[0]?.spans ?? []).map((span) => ({ ...span, end: node.span.end }));
   return [...printed].map((char) => ({ char, spans }));
 }

@@ -1,7 +1,7 @@
 /** Parses a start script in time that is proportional to its length (POSIX, "Shell Grammar"). */
 
 import { text } from '../../text';
-import { type Char, hasUnknown, spanOf, type Traced, textOf, withoutEmptyMarks } from '../traced';
+import { type Char, spanOf, type Traced, textOf, withoutEmptyMarks } from '../traced';
 import { invalidSyntax, LIMITS, tooComplex, Unknown, unlistedSyntax } from '../unknown';
 import { WordParser } from './parse-words';
 import {
@@ -18,7 +18,8 @@ import {
 export function parseScript(source: Traced, dialect: Dialect): Command {
   const chars = withoutEmptyMarks(source);
   if (chars.length > LIMITS.script) throw tooComplex(chars[0]?.spans[0]);
-  if (hasUnknown(chars))
+  // A variable that Compose would fill in counts as one value, as it does outside a script.
+  if (chars.some(({ isUnknown, unset }) => isUnknown && !unset))
     throw new Unknown(text('a part of the script is known only when it runs'), spanOf(chars));
   const odd = chars.find(({ char }) => char === '\r' || char === '\0');
   if (odd) throw new Unknown(text('the script has Windows line endings, or is not text'), odd.spans[0]);

@@ -1,4 +1,12 @@
-import { accessSync, constants, opendirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  opendirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { Engine } from '../../docker/engine';
@@ -65,6 +73,8 @@ export class ProjectFiles implements Machine, FileFacts {
         return second ? 'folder' : first ? 'folderOfOne' : 'emptyFolder';
       }),
     );
+
+  readonly namesIn = (folder: string): string[] => this.#trying(folder, () => readdirSync(folder)) ?? [];
 
   readonly isOpenToAll = (path: string): boolean =>
     this.#trying(path, () => {

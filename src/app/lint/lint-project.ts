@@ -1,11 +1,14 @@
 /** Judges a Compose project by its files. It needs no engine, and runs none of the project's code. */
-import type { LintFix, LintProblem, LintResult } from '../../domain/compose/lint/lint-result';
+
+import type { Draft } from '../../domain/compose/edit/apply-changes';
+import type { FixAttempt, FixScope, LintFix, LintResult } from '../../domain/compose/lint/lint-result';
 import { Linter } from '../../domain/compose/lint/linter';
 import type { Project, ProjectLabels } from '../../domain/compose/read/model';
 import { readProject } from '../../domain/compose/read/project';
 import type { LintRule } from '../../domain/compose/rules';
 import type { Log } from '../../domain/log';
 import type { Text } from '../../domain/text';
+import { text } from '../../domain/text';
 import { objectionTo } from '../compose/check-patch';
 import { commandLine } from '../compose/compose-command';
 import { Compose, namedProfiles, Rejection } from '../compose/compose-config';
@@ -13,11 +16,14 @@ import { ownInterfaces } from '../compose/host-interfaces';
 import { ProjectFiles } from '../compose/project-files';
 import { labelsOf, type ProjectChoice } from './project-choice';
 import { readable } from './project-of-file';
+import { isHarmed, projectsNear } from './shared-files';
 
 export interface LintOptions {
   readonly ignore?: readonly LintRule[];
   /** The text of a file that an editor has open. */
   readonly unsaved?: (file: string) => string | undefined;
+  /** Other projects that a fix must not harm, besides those near its folder. */
+  readonly others?: readonly ProjectChoice[];
   readonly log: Log;
 }
 
@@ -27,14 +33,24 @@ export type Confirmation =
   | { readonly kind: 'confirmed' | 'noCompose' | 'incomplete' }
   | { readonly kind: 'rejected'; readonly objection: Text };
 
+export interface ProjectAttempt extends FixAttempt {
+  /** Set if the only fix would harm another project, with that project's file. */
+  readonly refused?: { readonly fix: LintFix; readonly file: string } | undefined;
+}
+
 export class ProjectLint {
   readonly result: LintResult;
   readonly #machine: ProjectFiles;
   readonly #linter: Linter;
   readonly #labels: ProjectLabels;
+  #neighbors: readonly ProjectLint[] | undefined;
 
   /** Starts no process. @throws Failure if a file cannot be read; UnreadableFile if that is due to a place in it */
-  constructor(choice: ProjectChoice, { ignore = [], unsaved, log }: LintOptions) {
+  constructor(
+    readonly choice: ProjectChoice,
+    private readonly options: LintOptions,
+  ) {
+    const { ignore = [], unsaved, log } = options;
     this.#machine = new ProjectFiles([{ folder: choice.folder }], log, unsaved);
     this.#labels = labelsOf(choice, this.#machine);
     this.#linter = new Linter(this.#labels, this.#machine, { ignore, hostInterfaces: ownInterfaces() });
@@ -57,12 +73,48 @@ export class ProjectLint {
     return this.#machine.asked;
   }
 
-  /**
-   * Works out the edits for one problem, or for all. Starts no process, and writes nothing.
-   * @returns undefined if no edit helps
-   */
-  fix(problem?: LintProblem): LintFix | undefined {
-    return this.#linter.fix(problem);
+  /** The fix of {@link attempt}; undefined if no edit helps. */
+  fix(scope: FixScope = 'all'): LintFix | undefined {
+    return this.attempt(scope).fix;
+  }
+
+  /** Works out the edits. Starts no process, and writes nothing. */
+  attempt(scope: FixScope, { stopsAtFirst = false } = {}): ProjectAttempt {
+    const whole = this.#linter.attempt(scope, { stopsAtFirst });
+    const { fix } = whole;
+    const file = fix && this.#harmedBy(new Map(fix.files.map(({ path, after }) => [path, after])), scope);
+    if (!fix || !file) return whole;
+    // Asking the other projects after each edit is slow, so that is done only once one of them has objected.
+    const objection = ({ files }: Draft): Text | undefined => {
+      const harmed = this.#harmedBy(files, scope);
+      return harmed === undefined
+        ? undefined
+        : text(
+            'the project of {0} shares the file, and may not work with the edit',
+            this.#machine.nameOf(harmed),
+          );
+    };
+    const careful = this.#linter.attempt(scope, { objection, stopsAtFirst });
+    return careful.fix ? careful : { ...careful, refused: { fix, file } };
+  }
+
+  /** The last file of the first other project that some edited files would harm. */
+  #harmedBy(edited: ReadonlyMap<string, string>, scope: FixScope): string | undefined {
+    const { options } = this;
+    this.#neighbors ??= projectsNear(
+      this.choice,
+      options.others ?? [],
+      new ProjectFiles([], options.log, options.unsaved),
+    ).flatMap((choice) => readable(() => new ProjectLint(choice, options)) ?? []);
+    const files = [...edited.keys()];
+    const edit = { files, ownFiles: this.#linter.project.composeFiles, mustBeSafe: scope === 'safe' };
+    const unsaved = (file: string): string | undefined => edited.get(file) ?? options.unsaved?.(file);
+    const harmed = this.#neighbors.find((other) => {
+      const isRead = files.some((file) => other.inputs.includes(file));
+      const after = isRead ? readable(() => new ProjectLint(other.choice, { ...options, unsaved })) : other;
+      return !after || isHarmed(other.#linter, after.#linter, edit);
+    });
+    return harmed?.choice.files.at(-1);
   }
 
   /** Has Compose read the fixed files, in a copy. That starts a process, but needs no engine. @throws Failure */

@@ -1,9 +1,14 @@
 /** Judges all projects of a selection, and fixes their files if asked to. */
 import type { LintFix, LintResult } from '../../domain/compose/lint/lint-result';
+import {
+  type FixAttempt,
+  type FixScope,
+  type LintProblem,
+  withReasons,
+} from '../../domain/compose/lint/lint-result';
 import { UnknownPath } from '../../domain/compose/read/load';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
-import { ProjectFiles } from '../compose/project-files';
 import { writePatch } from '../compose/write-patch';
 import {
   type Found,
@@ -12,9 +17,7 @@ import {
   type Selection,
   type Unreadable,
 } from './find-projects';
-import { type Confirmation, type LintOptions, ProjectLint } from './lint-project';
-import { defaultProject, type ProjectChoice } from './project-choice';
-import { readable } from './project-of-file';
+import { type Confirmation, type LintOptions, type ProjectAttempt, ProjectLint } from './lint-project';
 
 /** What has become of a project's fix. */
 export type FixOutcome =
@@ -30,23 +33,27 @@ export interface JudgedProject extends FoundProject {
   /** Of the files as they are at the end of the run. */
   readonly result: LintResult;
   readonly lint: ProjectLint;
-  /** The files that it depends on. */
-  readonly inputs: readonly string[];
+
   readonly outcome?: FixOutcome | undefined;
 }
 
+export type RunScope = Exclude<FixScope, LintProblem>;
+
 export interface LintRun extends Omit<Found, 'projects'> {
   readonly projects: readonly JudgedProject[];
+  /** The gentlest fix that would change a file, where that was asked. */
+  readonly nextFix?: RunScope | undefined;
 }
 
 /** Starts no process, and writes nothing. @throws Failure */
 export function lintProjects(selection: Selection, options: LintOptions): LintRun {
   const found = findProjects(selection, options.log);
   const unreadable: Unreadable[] = [...found.unreadable];
+  const others = found.projects.map(({ choice }) => choice);
   const projects = found.projects.flatMap(({ choice, matters }): JudgedProject[] => {
     try {
-      const lint = new ProjectLint(choice, options);
-      return [{ choice, matters, lint, result: lint.result, inputs: lint.inputs }];
+      const lint = new ProjectLint(choice, { ...options, others });
+      return [{ choice, matters, lint, result: lint.result }];
     } catch (failure) {
       if (!(failure instanceof Failure)) throw failure;
       unreadable.push({
@@ -60,18 +67,46 @@ export function lintProjects(selection: Selection, options: LintOptions): LintRu
   return { ...found, projects, unreadable };
 }
 
+const hasFix = ({ result }: JudgedProject, scope: RunScope): boolean =>
+  result.problems.some(({ mayBeFixed, fixIsSafe }) => (scope === 'safe' ? fixIsSafe : mayBeFixed));
+
+/** Tries fixes until one edit succeeds, so that no command is suggested in vain. */
+export function withNextFix(run: LintRun): LintRun {
+  const projects = [...run.projects];
+  for (const scope of ['safe', 'all'] as const)
+    for (const [i, project] of run.projects.entries()) {
+      if (!hasFix(project, scope)) continue;
+      const { fix, withheld } = project.lint.attempt(scope, { stopsAtFirst: true });
+      if (fix) return { ...run, projects, nextFix: scope };
+      if (scope === 'all') projects[i] = { ...project, result: withReasons(project.lint.result, withheld) };
+    }
+  return { ...run, projects };
+}
+
+function refusalIn({ refused }: ProjectAttempt, scope: RunScope): FixOutcome | undefined {
+  if (!refused || scope === 'safe') return undefined;
+  const failure = new Failure(
+    text('The patch would break the project of {0}, which shares its files', refused.file),
+  );
+  return { kind: 'failed', fix: refused.fix, failure };
+}
+
 /** Like {@link lintProjects}, with the fixes. Projects may share files, so each fix builds on those before it. */
-export function planFixes(selection: Selection, options: LintOptions): LintRun {
+export function planFixes(selection: Selection, options: LintOptions, scope: RunScope = 'all'): LintRun {
   const run = lintProjects(selection, options);
   const patched = new Map<string, string>();
-  const onPatched: LintOptions = { ...options, unsaved: (file) => patched.get(file) };
+  const others = run.projects.map(({ choice }) => choice);
+  const onPatched: LintOptions = { ...options, others, unsaved: (file) => patched.get(file) };
   const projects = run.projects.map((project): JudgedProject => {
-    const fix = hasProblems(project) ? new ProjectLint(project.choice, onPatched).fix() : undefined;
-    if (!fix) return project;
-    const failure = harmOf(fix, project.choice, run, onPatched);
-    if (failure) return { ...project, outcome: { kind: 'failed', fix, failure } };
-    for (const { path, after } of fix.files) patched.set(path, after);
-    return { ...project, outcome: { kind: 'planned', fix } };
+    if (!hasFix(project, scope)) return project;
+    const attempt = new ProjectLint(project.choice, onPatched).attempt(scope);
+    const { fix, withheld } = attempt;
+    for (const { path, after } of fix?.files ?? []) patched.set(path, after);
+    return {
+      ...project,
+      result: withReasons(project.result, withheld),
+      outcome: fix ? { kind: 'planned', fix } : refusalIn(attempt, scope),
+    };
   });
   return { ...run, projects };
 }
@@ -85,29 +120,31 @@ export async function fixProjects(
   selection: Selection,
   options: LintOptions,
   signal: AbortSignal,
+  scope: RunScope = 'all',
 ): Promise<LintRun> {
   const run = lintProjects(selection, options);
-  const outcomes = new Map<ProjectChoice, FixOutcome>();
-  for (const { choice } of run.projects.filter(hasProblems)) {
+  const others = run.projects.map(({ choice }) => choice);
+  const written: string[] = [];
+  const current = ({ lint, choice }: JudgedProject): ProjectLint =>
+    written.some((path) => lint.inputs.includes(path))
+      ? new ProjectLint(choice, { ...options, others })
+      : lint;
+  const done = new Map<JudgedProject, Pick<FixAttempt, 'withheld'> & Pick<JudgedProject, 'outcome'>>();
+  for (const project of run.projects.filter((one) => hasFix(one, scope))) {
     if (signal.aborted) break;
-    const lint = new ProjectLint(choice, options);
-    const fix = lint.fix();
-    if (!fix) continue;
-    const failure = harmOf(fix, choice, run, options);
-    outcomes.set(choice, failure ? { kind: 'failed', fix, failure } : await write(fix, lint, signal));
+    const lint = current(project);
+    const attempt = lint.attempt(scope);
+    const outcome = attempt.fix ? await write(attempt.fix, lint, signal) : refusalIn(attempt, scope);
+    if (outcome?.kind === 'written') written.push(...outcome.fix.files.map(({ path }) => path));
+    done.set(project, { outcome, withheld: attempt.withheld });
   }
-  const written = [...outcomes.values()].flatMap(({ kind, fix }) => (kind === 'written' ? fix.files : []));
-  const projects = run.projects.map((project) => ({
-    ...project,
-    ...(written.some(({ path }) => project.inputs.includes(path)) && {
-      result: new ProjectLint(project.choice, options).result,
-    }),
-    outcome: outcomes.get(project.choice),
-  }));
+  const projects = run.projects.map((project): JudgedProject => {
+    const { outcome, withheld = new Map() } = done.get(project) ?? {};
+    const lint = current(project);
+    return { ...project, lint, outcome, result: withReasons(lint.result, withheld) };
+  });
   return { ...run, projects };
 }
-
-const hasProblems = ({ result }: JudgedProject): boolean => result.problems.length > 0;
 
 async function write(fix: LintFix, lint: ProjectLint, signal: AbortSignal): Promise<FixOutcome> {
   try {
@@ -120,30 +157,4 @@ async function write(fix: LintFix, lint: ProjectLint, signal: AbortSignal): Prom
     if (!(failure instanceof Failure)) throw failure;
     return { kind: 'failed', fix, failure };
   }
-}
-
-/**
- * What is right with one overlay may be wrong without it. So a fix must give no new error to the other projects of the
- * run that read its files, nor to a plain `up` in its folder.
- */
-function harmOf(fix: LintFix, own: ProjectChoice, run: LintRun, options: LintOptions): Failure | undefined {
-  const sharing = run.projects
-    .filter(({ inputs }) => fix.files.some(({ path }) => inputs.includes(path)))
-    .map(({ choice }) => choice);
-  const usual = readable(() => defaultProject(own.folder, new ProjectFiles([], options.log), own.envFiles));
-  const others = new Map([...(usual ? [usual] : []), ...sharing].map((one) => [one.files.join(), one]));
-  const unsaved = (file: string): string | undefined =>
-    fix.files.find(({ path }) => path === file)?.after ?? options.unsaved?.(file);
-  for (const other of others.values()) {
-    const [name] = other.files.slice(-1);
-    if (name === undefined || other.files.join() === own.files.join()) continue;
-    const before = readable(() => new ProjectLint(other, options).result.problems);
-    if (!before) continue;
-    const after = readable(() => new ProjectLint(other, { ...options, unsaved }).result.problems);
-    const isHarmed =
-      after?.some(({ id, severity }) => severity === 'error' && !before.some((one) => one.id === id)) ?? true;
-    if (isHarmed)
-      return new Failure(text('The patch would break the project of {0}, which shares its files', name));
-  }
-  return undefined;
 }

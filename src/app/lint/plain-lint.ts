@@ -21,6 +21,9 @@ export interface PlainProblem {
   readonly services: readonly string[];
   readonly cure: readonly string[];
   readonly mayBeFixed: boolean;
+  readonly fixIsSafe: boolean;
+  /** Why its fix was tried, but not made. */
+  readonly withheld?: string | undefined;
 }
 
 export interface PlainFix {
@@ -99,6 +102,8 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     services: problem.services,
     cure: problem.cure.map(say),
     mayBeFixed: problem.mayBeFixed,
+    fixIsSafe: problem.fixIsSafe,
+    withheld: problem.withheld && say(problem.withheld),
   });
   const fixOf = (outcome: FixOutcome): PlainFix => ({
     written: outcome.kind === 'written',

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Selection } from '../../app/lint/find-projects';
-import { fixProjects, lintProjects, planFixes } from '../../app/lint/lint-run';
+import { fixProjects, type LintRun, lintProjects, planFixes, withNextFix } from '../../app/lint/lint-run';
 import { type PlainLint, plainLint } from '../../app/lint/plain-lint';
 import { setScaleFromEnvironment } from '../../time-limits';
 import { inCommands } from '../advice';
@@ -18,6 +18,8 @@ interface Options extends IgnoreOptions, Pick<CommonOptions, 'json' | 'verbose' 
   readonly envFile?: readonly string[];
   readonly profile?: readonly string[];
   readonly fix?: true;
+  readonly fixSafe?: true;
+  readonly maxWarnings?: number;
   readonly diff?: true;
   readonly format?: 'text' | 'github';
 }
@@ -31,12 +33,16 @@ export function addCommands(program: Command): void {
     .option('--env-file <file>', 'read variables from it instead of .env; can be repeated', repeated)
     .option('--profile <name>', 'enable a profile; can be repeated', repeated)
     .addOption(ignoreOption())
-    .option('--fix', 'apply the patch to the files')
+    .option('--max-warnings <count>', 'exit with 1 if there are more warnings than this', warningCount)
+    .addOption(
+      new Option('--fix-safe', 'correct the errors whose fix can change nothing else').conflicts('fix'),
+    )
+    .option('--fix', 'apply all fixes, also those for warnings and those that may cost data')
     .addOption(
       new Option('--diff', 'only print the patch, with passwords masked').conflicts(['fix', 'format']),
     )
     .addOption(new Option('--format <format>', 'how problems are printed').choices(['text', 'github']))
-    .addHelpText('after', example('lint compose.yaml --fix'))
+    .addHelpText('after', example('lint compose.yaml --fix-safe'))
     // Not through `perform`, which would load all that talks to engines and servers.
     .action(async (paths: string[], _, command: Command) => {
       const options = command.optsWithGlobals<Options>();
@@ -54,6 +60,11 @@ export function addCommands(program: Command): void {
     });
 }
 
+function warningCount(given: string): number {
+  if (!/^\d+$/.test(given)) throw new InvalidArgumentError('Give a whole number, such as 0.');
+  return Number(given);
+}
+
 function selectionOf(paths: readonly string[], { file, envFile, profile }: Options): Selection {
   const absolute = (given: readonly string[] = []): string[] => given.map((path) => resolve(path));
   return {
@@ -65,23 +76,36 @@ function selectionOf(paths: readonly string[], { file, envFile, profile }: Optio
   };
 }
 
+const isWriting = ({ fix, fixSafe, diff }: Options): boolean => !diff && (fix ?? fixSafe ?? false);
+
 /** @returns the exit code */
 async function lint(selection: Selection, options: Options, out: Output): Promise<number> {
   const settings = { ignore: options.ignore, log: out.log };
-  const signal = options.fix && interruption(options);
-  const run = signal
-    ? await fixProjects(selection, settings, signal)
-    : (options.diff ? planFixes : lintProjects)(selection, settings);
+  const scope = options.fixSafe ? 'safe' : 'all';
+  const signal = isWriting(options) ? interruption(options) : undefined;
+  let run: LintRun;
+  if (signal) run = await fixProjects(selection, settings, signal, scope);
+  else run = options.diff ? planFixes(selection, settings, scope) : lintProjects(selection, settings);
+  const hasFailed = run.projects.some(({ outcome }) => outcome?.kind === 'failed');
+  if (!options.fix && !options.diff && !options.json && !hasFailed) run = withNextFix(run);
   const plain = plainLint(run, process.cwd(), inCommands);
   if (options.diff) {
     out.result(
       plain,
       plain.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix.diff : [])),
     );
-    if (!options.json) out.note(diffNotes(plain).join('\n'));
+    if (!options.json) out.note(diffNotes(plain, scope).join('\n'));
   } else {
     const format = options.format === 'github' ? GITHUB_FORMAT : TEXT_FORMAT;
-    out.result(plain, lintLines(plain, format, options.fix ? undefined : process.argv.slice(2)));
+    out.result(
+      plain,
+      lintLines(plain, format, {
+        args: process.argv.slice(2),
+        wasFixing: isWriting(options),
+        nextFix: run.nextFix,
+        maxWarnings: options.maxWarnings,
+      }),
+    );
   }
   if (!signal?.aborted) return exitCodeOf(plain, options);
   if (!options.json) out.note('“lint” was canceled before it had finished.');
@@ -98,8 +122,15 @@ function interruption({ timeout = Number.POSITIVE_INFINITY }: Options): AbortSig
   return interrupted.signal;
 }
 
-function exitCodeOf({ projects, unreadable, notChecked, errors }: PlainLint, { fix }: Options): number {
+function exitCodeOf(
+  { projects, unreadable, notChecked, errors, warnings }: PlainLint,
+  options: Options,
+): number {
   // A job that runs in the wrong folder must not pass.
   if (unreadable.length > 0 || projects.length + notChecked.length === 0) return MISUSED;
-  return errors > 0 || (fix && projects.some((project) => project.fix?.failure)) ? FAILED : OK;
+  return errors > 0 ||
+    warnings > (options.maxWarnings ?? warnings) ||
+    (isWriting(options) && projects.some((project) => project.fix?.failure))
+    ? FAILED
+    : OK;
 }

@@ -1,3 +1,4 @@
+import type { RunScope } from '../../app/lint/lint-run';
 import {
   type PlainFix,
   type PlainLint,
@@ -21,25 +22,31 @@ export interface LintFormat {
 const oneLine = (words: string): string => words.replace(/[\r\n]+/g, ' ');
 
 export const TEXT_FORMAT: LintFormat = {
-  problem: ({ file, line, column, severity, message, rule, cure }) =>
-    [`${file}:${line}:${column}: ${severity}: ${message} [${rule}]`, ...cure.map((one) => `    ${one}`)].map(
-      oneLine,
-    ),
+  problem: ({ file, line, column, severity, message, rule, cure, withheld }) =>
+    [
+      `${file}:${line}:${column}: ${severity}: ${message} [${rule}]`,
+      ...cure.concat(withheld ?? []).map((one) => `    ${one}`),
+    ].map(oneLine),
   unreadable: ({ file, line, column, message }) =>
     oneLine(`${line === undefined ? file : `${file}:${line}:${column}`}: error: ${message}`),
   plain: oneLine,
 };
 
+const FLAGS: Readonly<Record<RunScope, string>> = { safe: '--fix-safe', all: '--fix' };
+
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 const nameOf = ({ files }: Pick<PlainProject, 'files'>): string => files.join(' + ');
 
-/** @param args those of this command, for the next one; undefined if it was one that fixes */
-export function lintLines(
-  lint: PlainLint,
-  format: LintFormat,
-  args: readonly string[] | undefined,
-): string[] {
+/** How `lint` was called, and what is left to fix. */
+interface Call {
+  readonly args: readonly string[];
+  readonly wasFixing: boolean;
+  readonly nextFix: RunScope | undefined;
+  readonly maxWarnings: number | undefined;
+}
+
+export function lintLines(lint: PlainLint, format: LintFormat, call: Call): string[] {
   const { projects } = lint;
   const problems = new Map(projects.flatMap((one) => one.problems).map((one) => [problemKey(one), one]));
   // An annotation is read by itself.
@@ -48,7 +55,7 @@ export function lintLines(
     ...projects.map(({ fix, ...project }) => (fix ? fixLines(fix, project).map(format.plain) : [])),
     [...lint.unreadable.map(format.unreadable), ...shown.flatMap(format.problem)],
     gapLines(lint).map(format.plain),
-    [format.plain([summaryOf(lint), ...nextStep(lint, args)].join(' '))],
+    [format.plain([summaryOf(lint), ...nextStep(lint, call)].join(' '))],
     checkLines(lint).map(format.plain),
   ];
   return paragraphs
@@ -67,16 +74,20 @@ function withoutRepeats(problems: readonly PlainProblem[]): PlainProblem[] {
 }
 
 /** What goes with a diff, but must not be in it. */
-export function diffNotes(lint: PlainLint): string[] {
+export function diffNotes(lint: PlainLint, scope: RunScope): string[] {
   const fixes = lint.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix : []));
-  const fixed = new Set(fixes.flatMap((fix) => fix.fixed.map(problemKey))).size;
+  const problems = lint.projects.flatMap((one) => one.problems);
+  const cured = new Set(fixes.flatMap((fix) => fix.fixed.map(problemKey)));
+  const fixed = new Set(problems.map(problemKey).filter((key) => cured.has(key))).size;
+  const more = cured.size > fixed ? `, and ${cured.size - fixed} more that would show next` : '';
   const outcome =
     fixes.length > 0
-      ? `The patch fixes ${counted(fixed, 'problem')}. To apply it, use --fix.`
+      ? `The patch fixes ${counted(fixed, 'problem')}${more}. To apply it, use ${FLAGS[scope]}.`
       : 'There is no patch.';
   return [
     ...lint.unreadable.map(TEXT_FORMAT.unreadable),
     ...lint.projects.flatMap((project) => (project.fix?.failure ? fixLines(project.fix, project) : [])),
+    ...problems.filter(({ withheld }) => withheld).flatMap(TEXT_FORMAT.problem),
     ...fixes.flatMap(({ cautions }) => cautions).map((caution) => `${SIGNS.warning} ${caution}`),
     ...gapLines(lint),
     `${summaryOf(lint)} ${outcome}`,
@@ -125,7 +136,9 @@ function summaryOf({ projects, unreadable, notChecked, errors, warnings }: Plain
     judged > 0 &&
       `${amounts || 'No problems'} ${found} in ${counted(judged, 'project')}${ignored > 0 ? ` (${ignored} ignored)` : ''}.`,
 
+    // Beside a file that was not read, this would pass for a verdict on that one too.
     others > 0 &&
+      notChecked.length === 0 &&
       `No replication, Sentinel or Cluster found in ${counted(others, judged > 0 ? 'other project' : 'project')}.`,
     !amounts &&
       (notChecked.length > 0 || projects.some((one) => one.notChecked.length > 0)) &&
@@ -137,12 +150,23 @@ function summaryOf({ projects, unreadable, notChecked, errors, warnings }: Plain
     .join(' ');
 }
 
-function nextStep({ projects }: PlainLint, args: readonly string[] | undefined): string[] {
-  if (!args) return projects.some(({ fix }) => fix?.written) ? [] : ['No file was changed.'];
-  if (!projects.some(({ problems }) => problems.some(({ mayBeFixed }) => mayBeFixed))) return [];
+function nextStep(
+  { projects, warnings }: PlainLint,
+  { args, wasFixing, nextFix, maxWarnings = warnings }: Call,
+): string[] {
+  const sentences: string[] = [];
+  if (warnings > maxWarnings) sentences.push(`--max-warnings allows ${maxWarnings}.`);
+  if (wasFixing && !projects.some(({ fix }) => fix?.written)) sentences.push('No file was changed.');
+  if (!nextFix) return sentences;
   const words = args
-    .filter((word, i) => !/^--format(=|$)/.test(word) && args[i - 1] !== '--format')
+    .filter((word, i) => !/^--format(=|$)|^--fix-safe$/.test(word) && args[i - 1] !== '--format')
     .map(shellWord);
   const end = words.includes('--') ? words.indexOf('--') : words.length;
-  return [`To fix the files: redis-topology-lab ${words.toSpliced(end, 0, '--fix').join(' ')}`];
+  const command = `redis-topology-lab ${words.toSpliced(end, 0, FLAGS[nextFix]).join(' ')}`;
+  return [
+    ...sentences,
+    nextFix === 'safe'
+      ? `To fix the files safely: ${command}`
+      : `Review the fixes above, or with --diff. To fix the files: ${command}`,
+  ];
 }

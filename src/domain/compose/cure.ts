@@ -1,5 +1,5 @@
 /** Cures one problem after another in copies of the files, and checks them again after each. */
-import { render, type Text } from '../text';
+import { render, type Text, text } from '../text';
 import type { Change } from './change';
 import { keyOf, nameOf, type Problem } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
@@ -13,6 +13,8 @@ export interface Cured {
   readonly made: readonly Change[];
   /** By problem: the harm that its changes would have done, and for which they were not made. */
   readonly harms: ReadonlyMap<string, Text>;
+  /** By problem: any other reason why its changes were not made. It completes “because …”. */
+  readonly obstacles: ReadonlyMap<string, Text>;
 }
 
 /** One change may uncover the next, but not without end. */
@@ -27,18 +29,27 @@ const countOf = (problem: Problem, { problems }: StartCheck): number =>
 export const canBePatched = ({ changes }: Problem): boolean =>
   changes.length > 0 && !changes.some(({ isForUser }) => isForUser);
 
-/** @param isWanted false for the problems that are to be left alone */
+export interface Treatment {
+  readonly checked: (draft: Draft) => StartCheck;
+  /** False for the problems that are to be left alone. */
+  readonly isWanted: (problem: Problem) => boolean;
+  /** Why the files must not become a draft. */
+  readonly objection?: (draft: Draft) => Text | undefined;
+  /** Set to learn only whether anything can be cured. */
+  readonly stopsAtFirst?: boolean | undefined;
+}
+
 export function cure(
   editor: Editor,
   original: Draft,
   before: StartCheck,
-  checked: (draft: Draft) => StartCheck,
-  isWanted: (problem: Problem) => boolean,
+  { checked, isWanted, objection, stopsAtFirst }: Treatment,
 ): Cured {
   let draft = original;
   let check = before;
   const solved: Problem[] = [];
   const harms = new Map<string, Text>();
+  const obstacles = new Map<string, Text>();
   const tried = new Set<string>();
   for (let step = 0; step < MAX_STEPS; step++) {
     const wanted = check.problems.filter((one) => canBePatched(one) && isWanted(one));
@@ -47,7 +58,9 @@ export function cure(
     tried.add(attemptOf(next));
     const planned = wanted.flatMap(({ changes }) => changes);
     const changed = editor.apply(draft, next.changes, planned);
-    if (!changed) continue;
+    const obstacle = changed ? objection?.(changed) : editor.obstacle;
+    obstacles.set(keyOf(next), obstacle ?? text('no edit was found that cures it in this form'));
+    if (!changed || obstacle) continue;
     const after = withoutOwnDifferences(checked(changed), before);
     const left = new Set(after.problems.map(keyOf));
     if (
@@ -64,8 +77,9 @@ export function cure(
     solved.push(...gone);
     draft = changed;
     check = after;
+    if (stopsAtFirst) break;
   }
-  return { draft, check, solved, made: solved.flatMap(({ changes }) => changes), harms };
+  return { draft, check, solved, made: solved.flatMap(({ changes }) => changes), harms, obstacles };
 }
 
 /** Connecting a replica, for instance, must not make it lose data. And no mere warning is worth a new error. */

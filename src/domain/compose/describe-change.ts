@@ -1,8 +1,9 @@
 import { isSecretName } from '../mask';
-import { placeOf, type Span, spanOf, textOf, type Word } from '../startup/traced';
+import { placeOf, type Span, spanOf, spansOf, textOf, type Word } from '../startup/traced';
 import { type Text, text } from '../text';
 import { type Change, plainValue, type Value } from './change';
 import { copyPath } from './edit/edit-candidates';
+import { imageVariablesFor } from './edit/image-variables';
 import { inFlow, nested } from './edit/yaml-edit';
 import type { Service } from './read/project';
 import { type ServerStart, settingOf } from './read/service-start';
@@ -67,6 +68,21 @@ function settingTexts(change: Change & { kind: 'setting' }, server: ServerStart 
   return { before, after };
 }
 
+/** The one value that changes, if a variable in another file than the setting's defines it. */
+function definedElsewhere(
+  { name, values = [] }: Change & { kind: 'setting' },
+  server: ServerStart,
+  place: Span | undefined,
+): { span: Span; before: string; after: string } | undefined {
+  const old = settingOf(server, name)?.values ?? [];
+  const [word, other] = old.filter(({ value }, i) => value !== values[i]);
+  const after = word && values[old.indexOf(word)];
+  const span = word && spansOf(word.chars).at(-1);
+  return word && span && !other && typeof after === 'string' && span.file !== place?.file
+    ? { span, before: word.value, after }
+    : undefined;
+}
+
 /**
  * A change in words, for the user to make.
  * @param all the changes that are described together
@@ -95,6 +111,14 @@ export function describeChange(
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
+      const member = memberOf(setup, service);
+      const variables = member ? imageVariablesFor(member, change, setup.machine) : [];
+      if (variables.length > 0)
+        return edit(
+          undefined,
+          undefined,
+          `environment: [${variables.map(([name, value]) => `${name}=${shown(value)}`).join(', ')}]`,
+        );
       const span = server && placeFor(server, change.name);
       if (span && isShared(change, span, all, setup))
         return change.values
@@ -104,6 +128,8 @@ export function describeChange(
               at(span),
             )
           : text('start without “{0}”, but not by changing {1} for all who share it', change.name, at(span));
+      const defined = server && definedElsewhere(change, server, span);
+      if (defined) return edit(defined.span, defined.before, defined.after);
       const { before, after } = settingTexts(change, server);
       return edit(span, before, after);
     }
@@ -114,6 +140,12 @@ export function describeChange(
     }
     case 'key': {
       const { path, isTop } = change;
+      if (isTop && path[0] === 'services')
+        return text(
+          'in {0}, add a service {1} that runs “redis-cli --cluster create”',
+          nameOf(service.span.file),
+          path[1] ?? '',
+        );
       const value = withoutLiterals(change.value);
       // A position in a list cannot be written as a key.
       const added = path.some((key) => /^\d+$/.test(key))

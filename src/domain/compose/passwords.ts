@@ -42,9 +42,15 @@ export const passwordsIn = (setup: Setup): Traced[] =>
  * Whether a password is also an ordinary word of the project, such as the name of a service. Hiding that word wherever
  * it stands would give the password away, so it is hidden only where it stands as a password.
  */
-function isOrdinaryWord(password: string, { members }: Setup): boolean {
-  const names = members.flatMap(({ service }) => [...service.hostnames, ...service.image.split(/[/:]/)]);
-  return /^(yes|no|true|false|2?6379|.{1,2})$/i.test(password) || names.includes(password);
+function isOrdinaryWord(password: string, { members, projects }: Setup): boolean {
+  const names = [
+    ...members.flatMap(({ service }) => [...service.hostnames, ...service.image.split(/[/:]/)]),
+    ...projects.flatMap(({ composeFiles }) => composeFiles.map((file) => file.replace(/.*[\\/]/, ''))),
+    ...members.flatMap(({ service }) => service.mounts.map(({ source }) => source.replace(/.*[\\/]/, ''))),
+  ];
+  // As “sentinel” is in “redis-sentinel1”.
+  const parts = names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]);
+  return /^(yes|no|true|false|2?6379|.{1,2})$/i.test(password) || parts.includes(password);
 }
 
 /** Matches a password as a whole word, however a URL, Compose, YAML or a shell has escaped it. */

@@ -169,7 +169,11 @@ export function directivesOfArguments(among: readonly Word[], start: number): Di
       if (name.value === 'sentinel') return [];
       if (name.value.toLowerCase() === 'save') return [{ words: [name, plainWord('')], origin }];
       // Redis 7 takes the next option for the value. Otherwise the server exits.
-      throw new Unknown(text('an option of the server has no value'), option.outer, { kind: 'noValue' });
+      throw new Unknown(text('an option of the server has no value'), option.outer, {
+        kind: 'noValue',
+        option: option.value,
+        isLast: to === among.length,
+      });
     }
     const [only] =
       joined.length === 0 && values.length === 1 && SEVERAL_VALUES.test(name.value) ? values : [];

@@ -4,7 +4,8 @@ import type { Span } from './traced';
 
 /** Why a start is not only unknown, but wrong. `lineBreak`: what was meant as further arguments is run as a command. */
 export type StartFault =
-  | { readonly kind: 'lineBreak' | 'noValue' | 'carriageReturn' | 'byteOrderMark' }
+  | { readonly kind: 'lineBreak' | 'foldedDocument' | 'carriageReturn' | 'byteOrderMark' }
+  | { readonly kind: 'noValue'; readonly option: string; readonly isLast: boolean }
   | { readonly kind: 'unreadFile'; readonly path: string };
 
 export class Unknown extends Error {

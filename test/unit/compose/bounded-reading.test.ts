@@ -240,6 +240,6 @@ test('a file is parsed again only if it has changed, or if many others were read
   const first = readYaml('/p/a.yaml', 'a: 1');
   expect(readYaml('/p/a.yaml', 'a: 2')).not.toBe(first);
   expect(readYaml('/p/a.yaml', 'a: 1')).toBe(first);
-  for (let i = 0; i < 64; i++) readYaml('/p/b.yaml', `b: ${i}`);
+  for (let i = 0; i < 64; i++) readYaml(`/p/b${i}.yaml`, `b: ${i}`);
   expect(readYaml('/p/a.yaml', 'a: 1')).not.toBe(first);
 });

@@ -11,7 +11,7 @@ test('a problem has its place, severity, rule and cure, and the summary has the 
     expect.stringMatching(/^a b\/compose\.yaml:6:29: error: replica would .* \[master-address\]$/),
     expect.stringMatching(/^ {4}\S.*--replicaof master 6379/),
     '',
-    "1 error found in 1 project. To fix the files: redis-topology-lab lint 'a b' --fix",
+    "1 error found in 1 project. To fix the files safely: redis-topology-lab lint 'a b' --fix-safe",
     '',
   ]);
   expect(code).toBe(1);
@@ -162,7 +162,7 @@ describe('--format github', () => {
         /^::error file=lint-\w+\/a%2Cb\/compose\.yaml,line=6,col=29,endColumn=53,title=master-address::.*%0A.*master 6379/,
       ),
       '',
-      expect.stringMatching(/redis-topology-lab lint --fix$/),
+      expect.stringMatching(/redis-topology-lab lint --fix-safe$/),
       '',
     ]);
   });

@@ -21,6 +21,8 @@ export function linterOf(files: Files | string, { ignore = [], variables = {} }:
     read: (file: string): string | undefined => all[posix.relative('/p', file)],
     kindOf: (path: string) =>
       paths.includes(path) ? 'file' : paths.some((one) => one.startsWith(`${path}/`)) ? 'folder' : 'absent',
+    namesIn: (folder: string) =>
+      paths.filter((one) => posix.dirname(one) === folder).map((one) => posix.basename(one)),
     isOpenToAll: () => false,
     isExecutable: (file: string) => !file.includes('plain'),
     filesNamed: (name: string) => paths.filter((path) => posix.basename(path) === name),

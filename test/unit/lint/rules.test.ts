@@ -210,7 +210,7 @@ const ROWS: Record<string, Row> = {
   'a name on a network whose addresses the project cannot choose': {
     files: {
       'compose.yaml': compose(
-        { master: '', s1: SENTINEL, s2: SENTINEL },
+        { master: '', replica: server('--replicaof master 6379'), s1: SENTINEL, s2: SENTINEL },
         'networks: {default: {external: true}}',
       ),
       's.conf': 'sentinel resolve-hostnames yes\nsentinel monitor main master 6379 2\n',
@@ -505,8 +505,73 @@ const ROWS: Record<string, Row> = {
     files: cluster(`command: ${CREATE}`, () => ['image: redis:8.12', NODE, 'ports: ["16379"]']),
     problems: ['a', 'b', 'c'].map((name) => `error cluster-bus-protection ${name}`),
   },
-  'a cluster on a tag that may mean Redis 8.12': {
+  'a cluster on the newest Redis': {
     files: cluster(`command: ${CREATE}`, () => ['image: redis:8', NODE]),
+    problems: ['a', 'b', 'c'].map((name) => `error cluster-bus-protection ${name}`),
+    fix: '--cluster-bus-port-protected-mode no',
+  },
+  'one port on 127.0.0.1 and on all addresses': {
+    files: pair(
+      [server('--replicaof master 6379'), 'ports: ["6379:6379"]'],
+      'ports: ["127.0.0.1:6379:6379"]',
+    ),
+    problems: ['error address-conflict replica'],
+  },
+  'an address outside the only subnet': {
+    files: pair(server('--replicaof master 6379'), MASTER_AT.replace('10.5', '10.6'), SUBNET),
+    problems: ['error address-conflict master'],
+  },
+  'the host’s alias, for a port on 127.0.0.1': {
+    files: pair(server('--replicaof host.docker.internal 7000'), 'ports: ["127.0.0.1:7000:6379"]'),
+    problems: ['warning host-alias replica'],
+  },
+  'a data folder of Redis 8 that has another file': {
+    files: {
+      'compose.yaml': pair(server('--replicaof master 6379'), ['image: redis:8.0', 'volumes: [./m:/data]']),
+      'm/.gitkeep': '',
+    },
+    problems: ['warning file-permissions master'],
+  },
+  'redis-server, which stays root on Valkey’s image': {
+    files: pair(server('--replicaof master 6379'), [
+      'image: valkey/valkey:8.1',
+      server('--dir /m'),
+      'volumes: [./m:/m]',
+    ]),
+    problems: [],
+  },
+  'a sentinel that has no replica to promote': {
+    files: {
+      'compose.yaml': compose({ master: '', s: SENTINEL }),
+      's.conf': 'sentinel resolve-hostnames yes\nsentinel monitor main master 6379 2\n',
+    },
+    problems: [],
+  },
+  'a here-document in a folded block': {
+    files: watched(MONITOR, {
+      s2: [
+        'command: >',
+        "  sh -c 'cat >/tmp/s.conf <<END",
+        `  ${MONITOR}`,
+        '  END',
+        "  redis-sentinel /tmp/s.conf'",
+      ],
+    }),
+    problems: ['error line-break s2'],
+    fix: 'command: |',
+  },
+  'a quorum from a Dockerfile’s variable': {
+    files: {
+      ...watched(MONITOR, { s2: 'build: .' }),
+      Dockerfile: 'FROM redis:7.4\nENV QUORUM=3\nCOPY go.sh /\nCMD ["sh", "/go.sh"]\n',
+      'go.sh':
+        'echo "sentinel monitor main 10.5.0.10 6379 $QUORUM" >/tmp/s.conf\nexec redis-sentinel /tmp/s.conf\n',
+    },
+    problems: ['error sentinel-quorum s2'],
+    fix: /QUORUM: "2".*\$QUORUM/s,
+  },
+  'a cluster on a tag that may mean Redis 8.12': {
+    files: cluster(`command: ${CREATE}`, () => ['image: redis:bookworm', NODE]),
     problems: ['warning cluster-bus-protection a,b,c'],
   },
 };

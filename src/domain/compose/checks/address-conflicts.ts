@@ -3,6 +3,7 @@ import { isInSubnet } from '../../addresses/subnets';
 import type { Span } from '../../startup/traced';
 import { text } from '../../text';
 import { oncePer } from '../../util/cache';
+import { groupBy } from '../../util/group-by';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
@@ -13,6 +14,8 @@ import { isOnHost, networkOwner, portsOf } from './reach';
 interface Claim {
   /** Equal for claims that exclude each other. */
   readonly key: string;
+  /** The address on which a port is published; empty for all. */
+  readonly hostIp?: string;
   readonly shown: string;
   readonly span: Span | undefined;
 }
@@ -26,9 +29,9 @@ function claimsOf(context: CheckContext, member: Member): Claim[] {
   const listening = isServer(member) && !settingOf(member.start, 'bind') ? portsOf(member) : [];
   return [
     ...(service.networkMode === 'host' ? [] : service.ports).flatMap(({ hostIp, published, node }) =>
-      published === undefined
+      published === undefined || hasGap(hostIp)
         ? []
-        : { key: `published ${hostIp} ${published}`, shown: String(published), span: node.span },
+        : { key: `published ${published}`, hostIp, shown: String(published), span: node.span },
     ),
     ...service.networks.flatMap(({ key, name, address }) =>
       address && !hasGap(`${name} ${address}`)
@@ -43,13 +46,15 @@ function claimsOf(context: CheckContext, member: Member): Claim[] {
   ];
 }
 
-/** The first service that makes each claim. */
-const firstClaims = oncePer((context: CheckContext) => {
-  const claims = context.setup.members.flatMap((member) =>
-    claimsOf(context, member).map(({ key }) => [key, member] as const),
-  );
-  return new Map(claims.toReversed());
+const claimsByKey = oncePer((context: CheckContext) => {
+  const claims = context.setup.members
+    .filter(({ service }) => service.scale > 0)
+    .flatMap((member) => claimsOf(context, member).map((claim) => ({ ...claim, member })));
+  return new Map(groupBy(claims, ({ key }) => key).map((same) => [same[0].key, same]));
 });
+
+/** All addresses include each IPv4 address. Whether they include those of IPv6 depends on the engine. */
+const overlap = (a = '', b = ''): boolean => a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
 
 export function addressConflicts(context: CheckContext): Problem[] {
   return context.group.members.flatMap((member) => [
@@ -58,8 +63,15 @@ export function addressConflicts(context: CheckContext): Problem[] {
   ]);
 }
 
-function conflict(context: CheckContext, member: Member, { key, shown, span }: Claim): Problem | undefined {
-  const first = firstClaims(context).get(key) ?? member;
+function conflict(
+  context: CheckContext,
+  member: Member,
+  { key, hostIp, shown, span }: Claim,
+): Problem | undefined {
+  const first =
+    claimsByKey(context)
+      .get(key)
+      ?.find((other) => overlap(hostIp, other.hostIp))?.member ?? member;
   const isScaled = member.service.scale > 1 && !key.startsWith('listening');
   if (first === member && !isScaled) return undefined;
   return {
@@ -90,8 +102,9 @@ function outsideSubnet({ setup }: CheckContext, member: Member): Problem[] {
     return [
       {
         rule: 'address-conflict',
-        // The network may have further subnets, or exist already.
-        isUncertain: true,
+        setting: address,
+        // The network may have further subnets. One with a name of its own may exist already.
+        isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.project}_${key}`,
         what: (names) =>
           text('{0} would not start, because {1} is not in the subnet of its network', names, address),
         member,

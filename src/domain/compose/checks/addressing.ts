@@ -25,7 +25,7 @@ export interface Address {
 export class Addressing {
   /** Whether the lookup of a stopped container's name is known to block, which keeps sentinels from failing over. */
   readonly doNamesBlock: boolean;
-  /** Whether such a lookup may block. A link that has to change anyway then gets a fixed address. */
+  /** Whether such a lookup may block. In a running project, a link that has to change anyway then gets a fixed address. */
   readonly avoidsNames: boolean;
   /** The hosts that replicas name. */
   readonly #written: readonly string[];
@@ -52,7 +52,11 @@ export class Addressing {
   }
 
   /** An address at which `from` still reaches `to` after the next start; undefined if the files cannot provide one. */
-  of(from: Member, to: Member, { needsIp = false } = {}): Address | undefined {
+  of(
+    from: Member,
+    to: Member,
+    { needsIp = false, avoidsName = this.context.isLive } = {},
+  ): Address | undefined {
     const { context } = this;
     const inUse = [from.node ?? [], context.running].flat().flatMap(workingAddresses);
     // Prefer a host that the files already name, if it leads to `to` once the port is corrected.
@@ -73,7 +77,8 @@ export class Addressing {
     if (network.address && !hasGap(network.address))
       return { host: network.address, port, changes: joinChanges };
     const mustBeIp = needsIp || isOnHost(context, from) || this.doNamesBlock;
-    const fixed = mustBeIp || this.avoidsNames ? this.assignFixedAddress(to, network.name) : undefined;
+    const fixed =
+      mustBeIp || (avoidsName && this.avoidsNames) ? this.assignFixedAddress(to, network.name) : undefined;
     const isForUser = fixed?.changes.some((change) => change.isForUser);
     if (fixed && (mustBeIp || !isForUser))
       return { host: fixed.host, port, changes: [...joinChanges, ...fixed.changes] };

@@ -107,6 +107,8 @@ export interface Problem {
   readonly span?: Span | undefined;
   /** The changes that cure the problem. All of them, or none, must be made. */
   readonly changes: readonly Change[];
+  /** Why those changes must not be made unseen, in a sentence. */
+  readonly risk?: Text | undefined;
   /** What the user has to do if there are no changes. */
   readonly advice?: Text | undefined;
   /** The findings that it causes, by their rules or repairs. */

@@ -2,6 +2,7 @@
 import { isBoundLocally } from '../../addresses/addresses';
 import { ALLOW_PLAIN_BUS, BUS_PROTECTION, protectsBus } from '../../create/cluster-bus';
 import { versionInTag } from '../../images/version-in-tag';
+import { imageNamed } from '../../startup/images';
 import { isKnown } from '../../startup/traced';
 import { type Text, text } from '../../text';
 import { keysOf, observedRole, selfPeer } from '../../topology';
@@ -59,18 +60,25 @@ export function clusterOutlook(
   };
 }
 
-/**
- * Redis 8.12 refuses a cluster bus without TLS, unless a setting allows it. Earlier servers exit if they find that
- * setting, so it is written only for a tag that cannot mean one of them.
- */
+/** The tags that follow each release. Others without a version, such as `bookworm`, have stopped at some release. */
+const NEWEST_TAG = /^(?:latest|8|(?:8-)?(?:alpine|trixie))$/;
+
+/** Redis 8.12 refuses a cluster bus without TLS, unless a setting allows it. Old servers exit if they find that setting. */
 function busProblem(context: CheckContext, member: ServerMember): Problem | undefined {
   const version = versionInTag(member.baseImage);
   const isAllowed = settingText(member, BUS_PROTECTION)?.toLowerCase() === 'no';
   if (isAllowed || settingText(member, 'tls-cluster')?.toLowerCase() === 'yes') return undefined;
   const hasRefused = member.node?.evidence?.fatalLine?.includes(BUS_PROTECTION) === true;
-  const isByTag = version !== undefined && protectsBus(version) && member.start.command !== undefined;
+  const isByTag =
+    version !== undefined &&
+    protectsBus(version) &&
+    member.start.command !== undefined &&
+    imageNamed(member.baseImage)?.family !== 'stack';
   if (!hasRefused && (context.isLive || !isByTag)) return undefined;
-  const isCertain = hasRefused || version?.isFloating === false;
+  const isCertain =
+    hasRefused ||
+    version?.isFloating === false ||
+    (NEWEST_TAG.test(version?.full ?? '') && imageNamed(member.baseImage)?.family === 'official');
   const busPort = Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
   const isReachable =
     isOnHost(context, member) ||
@@ -88,12 +96,10 @@ function busProblem(context: CheckContext, member: ServerMember): Problem | unde
     member,
     span: settingOf(member.start, 'cluster-enabled')?.span,
     changes: isCertain && !isReachable ? [changeSetting(member, BUS_PROTECTION, ['no'])] : [],
+    risk: text('This fix allows a cluster bus without TLS, and an old image may reject the setting.'),
     advice: isCertain
       ? text('Use TLS, or keep other machines from port {0} and set “{1}”.', busPort, ALLOW_PLAIN_BUS)
-      : text(
-          'Name a version in the tag. From 8.12 on, also set “{0}”, which earlier versions reject.',
-          ALLOW_PLAIN_BUS,
-        ),
+      : text('Name a version in the tag. From 8.12 on, also set “{0}”.', ALLOW_PLAIN_BUS),
     causes: ['exited', 'restarting'],
   };
 }

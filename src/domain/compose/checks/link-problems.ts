@@ -7,6 +7,7 @@ import { type Text, text } from '../../text';
 import { observedRole } from '../../topology';
 import { userAction } from '../../user-actions';
 import type { Change } from '../change';
+import { settingOf } from '../read/service-start';
 import { isServer, type Member, type ServerMember } from '../setup';
 import type { Addressing } from './addressing';
 import { announcedHost, isWrongHost, wrongHostProblem } from './announcements';
@@ -18,9 +19,11 @@ import {
   type Problem,
   settingText,
 } from './check-context';
+import { isClusterNode, isHelper, isRedis } from './groups';
 import { namesMaster, replicaVariable } from './intentions';
 import { isIncomplete, type Link, linksIn } from './links';
-import { isDeadHost, isDecidedByFiles, portOf, sharedNetworks, workingAddresses } from './reach';
+import { mayFailOver } from './quorum';
+import { isDeadHost, isDecidedByFiles, portOf, serviceAt, sharedNetworks, workingAddresses } from './reach';
 import { whyUnknown } from './unset-variables';
 
 const LINK_FINDINGS = [
@@ -58,7 +61,7 @@ export function linkProblems(
   const others = links
     .filter(isByName)
     .filter(({ member }) => !problems.some((one) => one.member === member))
-    .flatMap((link) => pointAt(addressing, link, master));
+    .flatMap((link) => pointAt(addressing, link, master, true));
   return problems.map((one) =>
     assignsFixedAddress(one) ? { ...one, changes: [...one.changes, ...others] } : one,
   );
@@ -229,10 +232,16 @@ function withCure(
       : undefined;
   const isFixable = fixed?.host === host?.value || fixed?.changes.some(({ isForUser }) => isForUser);
   const changes =
-    joinChanges ?? (isFixable ? fixed?.changes : undefined) ?? pointAt(addressing, link, target);
+    joinChanges ??
+    (isFixable ? fixed?.changes : undefined) ??
+    pointAt(addressing, link, target, context.isLive || wrong.rule === 'hostname-lookup');
   return {
     ...wrong,
     changes,
+    risk:
+      context.isLive || isOnlyMaster(context, link, target)
+        ? undefined
+        : text('Check that {0} is the master that you mean.', nameOf(target)),
     ...(blocks && { causes: ['slow-lookups', 'unresolved-name'] }),
     advice:
       changes.length > 0
@@ -244,12 +253,25 @@ function withCure(
   };
 }
 
+/** Whether a link names a server, or no other could be meant. */
+function isOnlyMaster(context: CheckContext, { member, setting: written }: Link, master: Member): boolean {
+  const mayBeMaster = (one: Member): boolean =>
+    isServer(one)
+      ? !one.start.isSentinel && !settingOf(one.start, 'replicaof') && !isClusterNode(one)
+      : isRedis(one) && !isHelper(one);
+  const { members, idle = [] } = context.setup;
+  return (
+    serviceAt(context, member, written?.values[0]?.value ?? '') === master ||
+    ![...members, ...idle].some((one) => one !== master && one !== member && mayBeMaster(one))
+  );
+}
+
 /** Without servers, nobody can try a lookup. Before Redis 6.2, a sentinel makes only one, at its start. */
 function mayFailLookup(context: CheckContext, member: ServerMember, master: Member): boolean {
   if (context.isLive || !member.start.isSentinel) return false;
   const { dependsOn, meaning } = member.service;
   const waits = dependsOn.size > 0 || meaning.has('restart') || member.start.isBehindShell !== false;
-  return context.isAtLeast(member, 6, 2) || (!waits && member.service !== master.service);
+  return context.isAtLeast(member, 6, 2) ? mayFailOver(context) : !waits && member.service !== master.service;
 }
 
 /** Whether the files show that an address which depends on the machine was meant to lead to a service. */
@@ -370,8 +392,13 @@ function blockingLookup(context: CheckContext, member: ServerMember, name: strin
   };
 }
 
-function pointAt(addressing: Addressing, { member, name, setting: written }: Link, target: Member): Change[] {
-  const address = addressing.of(member, target);
+function pointAt(
+  addressing: Addressing,
+  { member, name, setting: written }: Link,
+  target: Member,
+  avoidsName: boolean,
+): Change[] {
+  const address = addressing.of(member, target, { avoidsName });
   if (!address) return [];
   const { answer } = member.node ?? {};
   const running = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;

@@ -3,6 +3,7 @@
  * running server shows which it is, so these are only for files that are judged by themselves.
  */
 import { isBelow } from '../../observed/evidence';
+import { baseName } from '../../startup/container';
 import { imageNamed } from '../../startup/images';
 import { type Text, text } from '../../text';
 import { containerPath, mountAt, sourceOf } from '../read/container-files';
@@ -25,9 +26,11 @@ function dropsRoot(context: CheckContext, member: ServerMember): boolean {
   const { service, baseImage } = member;
   if (imageNamed(baseImage)?.family !== 'official') return false;
   if (service.entrypoint || service.build || service.meaning.has('user')) return false;
-  const program = service.command?.[0]?.value ?? '';
+  const server = `${imageNamed(baseImage)?.product}-server`;
+  const program = service.command?.[0]?.value ?? server;
   return (
-    /^(?:\w+-server|-.*|.*\.conf)$/.test(program) ||
+    program === server ||
+    /^(?:-.*|.*\.conf)$/.test(program) ||
     (isRedis8(context, member) && /redis-(?:server|sentinel)$/.test(program))
   );
 }
@@ -46,6 +49,23 @@ export function mayBeDenied(context: CheckContext, member: ServerMember): boolea
     : machine.kindOf?.(machine.resolve(source, '..')) !== 'folderOfOne';
 }
 
+/** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
+function takesWorkingFolder(context: CheckContext, member: ServerMember): boolean {
+  const {
+    service,
+    start: { folder },
+  } = member;
+  const { machine } = context.setup;
+  const mount = mountAt(service, folder);
+  if (mount?.kind !== 'bind' || !isRedis8(context, member)) return true;
+  const mounted = service.mounts
+    .filter(({ target }) => target !== folder && isBelow(target, folder))
+    .map(({ target }) => baseName(target));
+  return [...mounted, ...(machine.namesIn?.(sourceOf(mount, folder, machine)) ?? [])].every(
+    (name) => name.endsWith('.rdb') || name === 'appendonlydir',
+  );
+}
+
 /** The entry point makes its user the owner of the working folder, but of no other. */
 function foreignFolders(context: CheckContext, member: ServerMember): Problem[] {
   const { service, start } = member;
@@ -57,7 +77,9 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
     ...(start.isSentinel ? [] : [dataFolder(member)]),
   ];
   const mounts = folders.flatMap((folder) =>
-    isBelow(folder, start.folder) ? [] : (mountAt(service, folder) ?? []),
+    isBelow(folder, start.folder) && takesWorkingFolder(context, member)
+      ? []
+      : (mountAt(service, folder) ?? []),
   );
   return [...new Set(mounts)]
     .filter(({ kind, source }) => kind === 'bind' && machine.isOpenToAll?.(source) === false)
@@ -74,10 +96,12 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
       member,
       span: mount.span,
       changes: [],
-      advice: text(
-        'Keep the data and the log in {0}, or make the user 999 the owner of the folder.',
-        start.folder,
-      ),
+      advice: isBelow(mount.target, start.folder)
+        ? text('Keep only data in that folder, use a named volume, or make the user 999 its owner.')
+        : text(
+            'Keep the data and the log in {0}, or make the user 999 the owner of the folder.',
+            start.folder,
+          ),
     }));
 }
 

@@ -1,10 +1,14 @@
 /** Whether there would be enough sentinels to agree that the master is down. */
+
+import { imageNamed } from '../../startup/images';
 import { isKnown } from '../../startup/traced';
 import { text } from '../../text';
 import { getOrCreate } from '../../util/cache';
 import { settingOf } from '../read/service-start';
 import { isServer, type Member } from '../setup';
-import { type CheckContext, changeSetting, nameOf, type Problem } from './check-context';
+import { type CheckContext, changeSetting, nameOf, namesOf, type Problem } from './check-context';
+import { isRedis } from './groups';
+import { namesReplica } from './intentions';
 import { type Link, linksIn } from './links';
 import { isOnHost } from './reach';
 
@@ -15,21 +19,47 @@ const canBeScaled = ({ service }: Member): boolean =>
   service.ports.every(({ published }) => published === undefined) &&
   service.networks.every(({ address }) => address === undefined);
 
+/** Libraries test discovery with sentinels that have no replica to promote. What would hinder a failover is no fault there. */
+export const mayFailOver = ({ data, setup }: CheckContext): boolean =>
+  data.some(({ start }) => settingOf(start, 'replicaof')) ||
+  data.length > 1 ||
+  setup.members.some((one) => !isServer(one) && isRedis(one) && namesReplica(one));
+
 export function quorumProblems(context: CheckContext): Problem[] {
   const { members } = context.setup;
-  // Any service whose start is unknown may be another sentinel.
-  const mayBeMore = members.some(
-    (one) => !isServer(one) && /sentinel/i.test(`${nameOf(one)} ${one.baseImage}`),
-  );
   // Of running sentinels, a finding says this, and its repair is then written to the files.
-  if (context.isLive || mayBeMore) return [];
+  if (context.isLive || !mayFailOver(context)) return [];
   const sentinels = members.filter(isServer).filter(({ start }) => start.isSentinel);
   const countFor = (name: string): number =>
     sentinels.reduce((sum, { start, service }) => sum + (settingOf(start, name) ? service.scale : 0), 0);
   const counts = new Map<string, number>();
-  return linksIn(context)
+  const problems = linksIn(context)
     .filter(({ member, destination }) => member.start.isSentinel && destination?.kind !== 'outside')
     .flatMap((link) => tooHigh(context, link, getOrCreate(counts, link.name, countFor)) ?? []);
+  // Any service whose start is unknown may be another sentinel, and so may one of another profile.
+  const others = [
+    ...members.filter(
+      (one) =>
+        !isServer(one) &&
+        ((imageNamed(one.baseImage) && one.service.unsetVariables.length > 0) ||
+          /sentinel/i.test(`${nameOf(one)} ${one.baseImage} ${one.service.meaning.get('command')}`)),
+    ),
+    ...(context.setup.idle ?? []).filter(
+      (one) =>
+        isServer(one) &&
+        one.start.isSentinel &&
+        [...counts.keys()].some((name) => settingOf(one.start, name)),
+    ),
+  ];
+  if (problems.length === 0 || others.length === 0) return problems;
+  context.unchecked.push(
+    text(
+      'the quorum of {0} (it is too high, unless {1} adds sentinels)',
+      namesOf(problems.map(({ member }) => member)),
+      namesOf(others),
+    ),
+  );
+  return [];
 }
 
 function tooHigh(

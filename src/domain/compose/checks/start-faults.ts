@@ -1,6 +1,7 @@
 import { containerPath } from '../../startup/container';
 import { imageNamed } from '../../startup/images';
 import { type Span, spanOf, textOf, type Word } from '../../startup/traced';
+import type { StartFault } from '../../startup/unknown';
 import { text } from '../../text';
 import { keysOf } from '../../topology';
 import { userAction } from '../../user-actions';
@@ -8,7 +9,7 @@ import type { Change } from '../change';
 import { lineBreakOf, lineStart } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
 import type { Machine } from '../read/project';
-import { valueAt } from '../read/yaml-tree';
+import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
 import { type CheckContext, EXITS, type Problem } from './check-context';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
@@ -51,7 +52,9 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
     case 'byteOrderMark':
       return span && byteOrderMark(context, member, span);
     case 'noValue':
-      return context.isLive ? undefined : noValue(member, span);
+      return context.isLive ? undefined : noValue(member, span, fault);
+    case 'foldedDocument':
+      return foldedDocument(context, member, span);
     case 'carriageReturn':
       return {
         rule: 'line-break',
@@ -96,15 +99,58 @@ function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, spa
   };
 }
 
-const noValue = (member: Member, span: Span | undefined): Problem => ({
+/** A here-document needs its line breaks, which YAML keeps only in a `|` block. */
+function foldedDocument({ setup }: CheckContext, member: Member, span: Span | undefined): Problem {
+  const start = span?.scalar?.start ?? -1;
+  const isFolded = span && setup.machine.read(span.file)?.[start] === '>';
+  const said = text('begin the block with “|” instead of “>”');
+  return {
+    rule: 'line-break',
+    what: (names) =>
+      text('{0} would not get its here-document, because YAML folds those lines into one', names),
+    member,
+    span,
+    changes: isFolded
+      ? [
+          {
+            kind: 'rewrite',
+            service: member.service,
+            span: { file: span.file, start, end: start + 1 },
+            text: '|',
+            said,
+            replacesStart: true,
+          },
+        ]
+      : [],
+    advice: text('Write the script in a block that begins with “|”.'),
+    causes: EXITS,
+  };
+}
+
+const noValue = (
+  member: Member,
+  span: Span | undefined,
+  { option, isLast }: StartFault & { kind: 'noValue' },
+): Problem => ({
   rule: 'missing-value',
-  isUncertain: true,
-  what: (names) => text('{0} would exit, or take the next option for a value that is missing', names),
+  setting: option,
+  // A variable with an empty default is meant to be set. And a few options, such as `--bind`, need no value.
+  isUncertain:
+    !isLast ||
+    !/^--(?:requirepass|masterauth|port|replicaof|slaveof|cluster-)/.test(option) ||
+    mayUseShell(member),
+  what: (names) =>
+    isLast
+      ? text('{0} would exit, because a value is missing after “{1}”', names, option)
+      : text('{0} would exit, or take the next option for the missing value of “{1}”', names, option),
   member,
   span,
   changes: [],
   advice: text('Give the option a value. A variable may be empty.'),
 });
+
+const mayUseShell = ({ service }: Member): boolean =>
+  service.definitions.some((map) => JSON.stringify(plainOf(map)).includes('$'));
 
 /** Compose starts no shell for a command, and drops what follows `&&`, `;` or `|`. */
 function missingShell(member: Member): Problem | undefined {
@@ -207,8 +253,9 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
   };
   return {
     rule: 'line-break',
-    // A server runs on without the options that are cut off.
-    isUncertain: !group.helpers.includes(member),
+    // A server runs on without the options that are cut off, but not in the role that they give it.
+    isUncertain:
+      !group.helpers.includes(member) && !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
     what: (names) =>
       text('{0} would run a command without its last arguments, because a line break ends it', names),
     member,

@@ -7,6 +7,7 @@ import type { Service, ServicePort } from '../read/project';
 import { type Directive, directivesNamed, type ServerStart, settingOf } from '../read/service-start';
 import { plainOf, valueAt, type YamlList, type YamlMap, type YamlNode } from '../read/yaml-tree';
 import { isServer, type Member, type Setup } from '../setup';
+import { imageVariablesFor } from './image-variables';
 import {
   addLines,
   atEnd,
@@ -45,6 +46,7 @@ export class EditCandidates {
       case 'setting':
         if (start.kind !== 'server') return [];
         return [
+          this.#overrideVariables(imageVariablesFor(this.member, change, this.setup.machine)),
           ...this.#toggleByVariable(start, change.name, change.values),
           ...this.#changeSetting(start, change.name, change.values),
         ];
@@ -96,6 +98,16 @@ export class EditCandidates {
   #definition(key: string): YamlMap | undefined {
     const { definitions } = this.#service;
     return definitions.findLast(({ entries }) => entries.has(key)) ?? definitions[0];
+  }
+
+  #overrideVariables(variables: readonly [string, Value][]): Candidate {
+    const map = this.#definition('environment');
+    if (!map || variables.length < 2 || map.entries.has('environment'))
+      return variables.flatMap(([name, value]) => this.#changeVariable(name, value)[0] ?? []);
+    const environment = Object.fromEntries(
+      variables.map(([name, value]) => [name, spellings([value], false)[0]?.[0] ?? '']),
+    );
+    return [addEntries(map, { environment }, this.#read)];
   }
 
   /**

@@ -5,8 +5,10 @@ import { groupBy } from '../../util/group-by';
 import { keyOf, type LiveState, nameOf, namesOf, type Problem } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
 import { isRedis } from '../checks/groups';
+import { canBePatched } from '../cure';
 import { isIgnored } from '../ignored';
 import type { Setup } from '../setup';
+import { riskOf } from './fix-risk';
 import { missingVariables } from './missing-variables';
 import { profileSetups } from './profiles';
 
@@ -33,7 +35,10 @@ export function checkFiles(whole: Setup, live: LiveState): FilesCheck {
     groups,
     problems: [
       ...missing.filter((one) => !isAccepted(one)),
-      ...once(checks.flatMap(({ problems }) => problems)),
+      ...once(checks.flatMap(({ problems }) => problems)).map((one) => ({
+        ...one,
+        risk: canBePatched(one) ? riskOf(one, groups, whole) : undefined,
+      })),
     ],
     ignored: [...missing.filter(isAccepted), ...checks.flatMap(({ ignored }) => ignored)],
     unchecked: [

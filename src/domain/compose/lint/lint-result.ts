@@ -34,9 +34,34 @@ export interface LintProblem {
   readonly services: readonly string[];
   /** Whether a fix can be tried. It may still turn out to be impossible. */
   readonly mayBeFixed: boolean;
+  /** Whether that fix corrects a certain error in place, and can change nothing else. */
+  readonly fixIsSafe: boolean;
+  /** What it may cost otherwise, in a sentence. That is also the last line of the cure. */
+  readonly risk: Text | undefined;
+  /** Why the fix was tried, but not made. */
+  readonly withheld?: Text;
   /** What cures it: each edit in words, or advice. */
   readonly cure: readonly Text[];
 }
+
+/** All problems, those with a safe fix, or one. */
+export type FixScope = 'all' | 'safe' | LintProblem;
+
+export interface FixAttempt {
+  /** Undefined if no edit helps. */
+  readonly fix: LintFix | undefined;
+  /** By the id of a problem whose fix was tried in vain: a sentence that says why. */
+  readonly withheld: ReadonlyMap<string, Text>;
+}
+
+/** The same problems, but those whose fix is withheld say why. */
+export const withReasons = (result: LintResult, withheld: FixAttempt['withheld']): LintResult => ({
+  ...result,
+  problems: result.problems.map((one) => {
+    const why = withheld.get(one.id);
+    return why ? { ...one, fixIsSafe: false, withheld: why } : one;
+  }),
+});
 
 export interface LintFix {
   /** Contains secrets. */

@@ -4,7 +4,6 @@ import { render, type Text, text } from '../../text';
 import { groupBy } from '../../util/group-by';
 import {
   type HostInterface,
-  keepsData,
   keyOf,
   type LiveState,
   nameOf,
@@ -13,19 +12,22 @@ import {
   withoutServers,
 } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
-import { type Cured, canBePatched, cure } from '../cure';
+import { type Cured, canBePatched, cure, type Treatment } from '../cure';
 import { byHand, type FileFacts, joinedByService, patchOf, shownSpan } from '../describe-problems';
 import { type Draft, Editor } from '../edit/apply-changes';
+import { changedMembers } from '../edit/edit-effects';
 import { maskedText, passwordMask } from '../passwords';
 import { hasGap } from '../read/interpolate';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPath } from '../read/load';
 import type { Machine, Project, ProjectLabels } from '../read/project';
 import type { LintRule } from '../rules';
-import { isServer, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { cautionsOf } from './cautions';
 import { checkFiles, type FilesCheck } from './check-files';
+import { hasSafeFix } from './fix-risk';
 import { fixTitle } from './fix-title';
-import type { LintFix, LintProblem, LintResult } from './lint-result';
+import type { FixAttempt, FixScope, LintFix, LintProblem, LintResult } from './lint-result';
 
 export interface LintSettings {
   readonly ignore: readonly LintRule[];
@@ -85,16 +87,56 @@ export class Linter {
     this.result = this.#resultOf(this.#check, this.#original.setup);
   }
 
-  /** @param only one of the result's problems; by default, all */
-  fix(only?: LintProblem): LintFix | undefined {
-    const keys = only && new Set(this.#parts.get(only)?.map(keyOf));
-    const cured = cure(
-      new Editor(this.#sources, this.machine.mayWrite),
-      this.#original,
-      this.#check,
-      ({ setup }) => checkFiles(setup, this.#live),
-      (problem) => keys?.has(keyOf(problem)) ?? true,
-    );
+  get setup(): Setup {
+    return this.#original.setup;
+  }
+
+  fix(scope: FixScope = 'all'): LintFix | undefined {
+    return this.attempt(scope).fix;
+  }
+
+  attempt(
+    scope: FixScope,
+    { objection, stopsAtFirst }: Pick<Treatment, 'objection' | 'stopsAtFirst'> = {},
+  ): FixAttempt {
+    const cured = cure(new Editor(this.#sources, this.machine.mayWrite), this.#original, this.#check, {
+      checked: ({ setup }) => checkFiles(setup, this.#live),
+      isWanted: this.#wantedIn(scope),
+      objection: (draft) =>
+        (scope === 'safe' ? this.#changedApplication(draft) : undefined) ?? objection?.(draft),
+      stopsAtFirst,
+    });
+    const mask = passwordMask([this.setup, cured.draft.setup]);
+    const withheld = new Map<string, Text>();
+    for (const key of cured.check.problems.map(keyOf)) {
+      const harm = cured.harms.get(key);
+      const obstacle = cured.obstacles.get(key);
+      const why = harm
+        ? text('This is not fixed, because then {0}.', harm)
+        : obstacle && text('This is not fixed, because {0}.', obstacle);
+      if (why) withheld.set(mask(key), maskedText(why, mask));
+    }
+    return { fix: this.#fixOf(cured), withheld };
+  }
+
+  #wantedIn(scope: FixScope): (problem: Problem) => boolean {
+    if (scope === 'all') return () => true;
+    if (scope === 'safe') return hasSafeFix;
+    const keys = new Set(this.#parts.get(scope)?.map(keyOf));
+    const known = new Set(this.#check.problems.map(keyOf));
+    // A sentinel that is given its master's name must also be allowed to resolve it.
+    return (one) =>
+      keys.has(keyOf(one)) || (one.rule === 'sentinel-resolve-hostnames' && !known.has(keyOf(one)));
+  }
+
+  /** A corrected variable also reaches the other services that use it. */
+  #changedApplication({ setup }: Draft): Text | undefined {
+    const judged = new Set(judgedIn(this.#check));
+    const changed = changedMembers(this.setup, setup).filter((one) => !judged.has(one));
+    return changed.length > 0 ? text('the edit would also change {0}', namesOf(changed)) : undefined;
+  }
+
+  #fixOf(cured: Cured): LintFix | undefined {
     const patch = patchOf(this.#original, cured.draft, this.machine);
     if (!patch) return undefined;
     const { setup } = cured.draft;
@@ -106,8 +148,8 @@ export class Linter {
       diff: patch.diff,
       title: maskedText(fixTitle(cured.made, this.#original.setup), mask),
       fixed: [...this.result.problems.filter(isGone), ...this.#uncovered(cured)],
-      result: this.#resultOf(cured.check, setup, cured),
-      cautions: this.#cautions(cured),
+      result: this.#resultOf(cured.check, setup),
+      cautions: cautionsOf(this.#check, this.setup, cured),
     };
     this.#fixed.set(fix, setup);
     return fix;
@@ -132,8 +174,7 @@ export class Linter {
     return passwordMask([setup, this.#fixed.get(fix) ?? setup]);
   }
 
-  /** @param cured set if the problems are those that a fix has left */
-  #resultOf(check: StartCheck, setup: Setup, cured?: Cured): LintResult {
+  #resultOf(check: StartCheck, setup: Setup): LintResult {
     const { machine } = setup;
     const mask = passwordMask([setup]);
     const masked = (one: Text): Text => maskedText(one, mask);
@@ -144,6 +185,7 @@ export class Linter {
     };
     const problems = groupBy(check.problems, identity).map((alike) => {
       const [first] = alike;
+      const risk = alike.find((one) => one.risk)?.risk;
       const span = shownSpan(first, machine);
       const problem: LintProblem = {
         id: mask(keyOf(first)),
@@ -154,7 +196,9 @@ export class Linter {
         place: placeOf(span, machine.read(span.file) ?? ''),
         services: [...new Set(alike.map(({ member }) => nameOf(member)))],
         mayBeFixed: alike.some(canBePatched),
-        cure: byHand(alike, setup, this.machine, cured?.harms.get(keyOf(first))).map(masked),
+        fixIsSafe: alike.every(hasSafeFix),
+        risk: risk && masked(risk),
+        cure: [...cureOf(alike, setup, this.machine), ...(risk ? [risk] : [])].map(masked),
       };
       this.#parts.set(problem, alike);
       return problem;
@@ -181,7 +225,9 @@ export class Linter {
       .filter((one) => !known.has(keyOf(one)))
       .flatMap((one) => {
         const member = memberOf(setup, one.member.service);
-        return member ? { ...one, member, span: undefined, changes: [], advice: undefined } : [];
+        return member
+          ? { ...one, member, span: undefined, changes: [], advice: undefined, risk: undefined }
+          : [];
       });
     const mask = passwordMask([draft.setup]);
     return this.#resultOf({ ...this.#check, problems }, setup).problems.map((one) => ({
@@ -190,52 +236,10 @@ export class Linter {
       what: maskedText(one.what, mask),
     }));
   }
-
-  #cautions({ draft, check }: Cured): Text[] {
-    const { members, projects } = draft.setup;
-    const left = new Set(check.problems.map(keyOf));
-    const connected = this.#check.problems
-      .filter((one) => CONNECTING.includes(one.rule) && !left.has(keyOf(one)))
-      .flatMap(({ member }) => members.filter((one) => nameOf(one) === nameOf(member)))
-      .filter(isServer)
-      .filter((one) => !one.start.isSentinel && keepsData(one));
-    const changed = [...draft.files.keys()].filter((file) => !projects[0]?.inputFiles.includes(file));
-    const isBuiltIn = changed.some((file) =>
-      members.some(
-        ({ service }) => service.build && !service.mounts.some(({ source }) => file.startsWith(source)),
-      ),
-    );
-    const subnetsOf = (setup: Setup) => JSON.stringify(setup.projects[0]?.networks);
-    return [
-      ...(connected.length > 0
-        ? [
-            text(
-              'If {0} has saved keys of its own, it loses them once it replicates its master. Back them up before the next start.',
-              namesOf(connected),
-            ),
-          ]
-        : []),
-      ...(isBuiltIn
-        ? [text('If an image contains a changed file, start with “docker compose up --build”.')]
-        : []),
-      ...(subnetsOf(draft.setup) === subnetsOf(this.#original.setup)
-        ? []
-        : [
-            text(
-              'A project that has run needs “docker compose down” to get its new subnet. That deletes the keys that are on no named volume.',
-            ),
-          ]),
-    ];
-  }
 }
 
-/** The rules whose fix may make a server replicate. */
-const CONNECTING: readonly LintRule[] = [
-  'master-address',
-  'missing-replicaof',
-  'no-shared-network',
-  'masterauth',
-  'missing-file',
-  'unused-config',
-  'line-break',
-];
+/** Services that share a warning may each need other advice, such as their own port. */
+const cureOf = (alike: readonly Problem[], setup: Setup, facts: FileFacts): Text[] =>
+  groupBy(alike, ({ changes, advice }) => (changes.length === 0 && advice ? render(advice) : '')).flatMap(
+    (same) => byHand(same, setup, facts),
+  );

@@ -21,7 +21,7 @@ export const mountAt = ({ mounts }: Pick<Service, 'mounts'>, path: string): Serv
   mounts.filter(({ target }) => isBelow(path, target)).sort((a, b) => b.target.length - a.target.length)[0];
 
 /** Whether a service sees a file of the machine, or would with some value of a variable that is not set. */
-export const mayMount = ({ mounts }: Service, file: string): boolean =>
+export const mayMount = ({ mounts }: Pick<Service, 'mounts'>, file: string): boolean =>
   mounts.some(
     ({ kind, source }) =>
       hasGap(source) ||

@@ -84,9 +84,13 @@ export function cachedByContent<T>(
   return (file, content) => {
     const known = recent.find((one) => one.file === file && one.content === content);
     const entry = known ?? { file, content, parsed: parse(file, content) };
+
     let size = 0;
+    let versions = 0;
     recent = [entry, ...recent.filter((one) => one !== entry)].filter((one, i) => {
       size += one.content.length;
+      // A fix goes through many versions of one file, and returns only to the latest.
+      if (one.file === file && ++versions > 2) return false;
       return i === 0 || (i < maxEntries && size <= MAX_FILE_BYTES);
     });
     return entry.parsed;

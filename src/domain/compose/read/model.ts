@@ -39,6 +39,8 @@ export interface Machine {
   readonly isOpenToAll?: (path: string) => boolean;
   /** Undefined where files have no such permission, as on Windows. */
   readonly isExecutable?: (file: string) => boolean | undefined;
+  /** What a folder contains. */
+  readonly namesIn?: (folder: string) => readonly string[];
   readonly relative?: (folder: string, path: string) => string;
   /** The project's files that have a name, in whichever of its folders. */
   readonly filesNamed?: (name: string) => readonly string[];
@@ -82,6 +84,7 @@ export interface Network {
   readonly range: string | undefined;
   /** The position of that subnet in `ipam.config`. */
   readonly pool: number;
+  readonly hasOnePool: boolean;
 }
 
 export interface ServiceMount {

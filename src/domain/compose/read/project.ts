@@ -100,6 +100,7 @@ function networkOf(key: string, projectContext: ProjectContext): Network {
     gateway: stringAt(pool, 'gateway'),
     range: stringAt(pool, 'ip_range'),
     pool: pool ? pools.indexOf(pool) : pools.length,
+    hasOnePool: pools.length === 1,
   };
 }
 

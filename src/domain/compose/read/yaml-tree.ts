@@ -93,6 +93,7 @@ export const readYaml = cachedByContent((file, written): readonly YamlMap[] => {
   const content = written.replace(/\r(?!\n)/g, '\n');
   const roots: YamlMap[] = [];
   const reader = new Reader(file, content);
+
   for (const document of reader.documents()) {
     const root = document.contents && reader.node(document.contents, false, 0);
     if (root?.kind === 'map') roots.push(root);
@@ -112,6 +113,15 @@ class Reader {
     readonly content: string,
   ) {}
 
+  /** Text from a web page may be indented with no-break spaces, which YAML takes for a part of the key. */
+
+  #oddIndentation(start: number): UnreadableFile {
+    return this.#invalid(
+      { file: this.file, start, end: start + 1 },
+      'the indentation has a no-break or full-width space; use plain spaces',
+    );
+  }
+
   *documents(): Generator<Document.Parsed> {
     const composer = new Composer({ merge: true, uniqueKeys: false, logLevel: 'silent' });
     for (const document of composer.compose(this.#tokens(), true)) {
@@ -120,6 +130,8 @@ class Reader {
         const at = { file: this.file, start: error.pos[0], end: error.pos[0] };
         if (error.code === 'RESOURCE_EXHAUSTION')
           throw new UnreadableFile(tooDeep(this.file), at, this.content);
+        const odd = this.content.search(/^ *[\u00a0\u3000]/m);
+        if (odd >= 0) throw this.#oddIndentation(odd);
         throw this.#invalid(at, REASONS[error.code] ?? 'this is not expected here');
       }
       yield document;
@@ -187,6 +199,8 @@ class Reader {
     }
     const items = node.items.map(({ key, value }): YamlEntry => {
       const name = isNode(key) ? itemOf(key) : this.#missing(span.start);
+      if (/[\u00a0\u3000]/.test(this.content[name.written.start] ?? '') && depth < 3)
+        throw this.#oddIndentation(name.written.start);
       const item = isNode(value) ? itemOf(value) : this.#missing(name.written.end);
       const whole = { ...name.written, end: item.written.end };
       return { ...item, key: name.value.kind === 'scalar' ? name.value.text : '', whole };

@@ -49,6 +49,8 @@ class Parser extends WordParser {
 
   script(): Command {
     const body = this.#list();
+    const [open] = this.#documents;
+    if (open && this.at >= this.code.length) throw this.#unended(open.redirection.target);
     if (this.at < this.code.length || this.#documents.length > 0) throw invalidSyntax(this.span);
     return body;
   }
@@ -291,13 +293,24 @@ class Parser extends WordParser {
     return true;
   }
 
+  /** If the end of a here-document stands on the line of its start, something has joined its lines, as YAML does after `>`. */
+  #unended({ source }: ShellWord): Unknown {
+    const end = textOf(source).replace(/["'\\]/g, '');
+    const from = this.chars.indexOf(source[0] as Char) + source.length;
+    const [rest = ''] = this.code.slice(from).split('\n', 1);
+    if (!rest.split(/[\s;]+/).includes(end)) return invalidSyntax(spanOf(source));
+    return new Unknown(text('the lines of a here-document are joined'), spanOf(source), {
+      kind: 'foldedDocument',
+    });
+  }
+
   #readDocument({ redirection, stripsTabs }: Document): void {
     const { parts, source, plain } = redirection.target;
     const end = parts.map((part) => (part.kind === 'text' ? textOf(part.chars) : '$')).join('');
     if (!/^[\w.-]+$/.test(end)) throw unlistedSyntax('<<', spanOf(source));
     const body: Char[] = [];
     for (;;) {
-      if (this.at >= this.code.length) throw invalidSyntax(spanOf(source));
+      if (this.at >= this.code.length) throw this.#unended(redirection.target);
       if (stripsTabs) this.take(/\t*/y);
       const from = this.at;
       const line = this.take(/[^\n]*\n?/y) ?? '';

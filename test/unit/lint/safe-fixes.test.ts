@@ -1,0 +1,120 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose
+import { expect, test } from 'vitest';
+import { WORKING_PROJECTS } from '../../engine/compose/working-projects';
+import { BROKEN, Folder, replicaOf, WORKING } from './folder';
+import { compose, linterOf, MASTER_AT, SENTINEL, SUBNET, server } from './project';
+
+const WATCHED = {
+  'compose.yaml': compose({ master: '', replica: server('--replicaof 127.0.0.1 6379'), s: SENTINEL }),
+  's.conf': 'sentinel monitor main 127.0.0.1 6379 1\n',
+};
+
+test('--fix-safe writes names, and leaves the subnet to --fix, which says what it costs', async () => {
+  const folder = new Folder(WATCHED);
+  expect((await folder.lint('--fix-safe', '--diff')).stdout).toContain('+sentinel resolve-hostnames yes');
+  expect(folder.read('s.conf')).toBe(WATCHED['s.conf']);
+  const { code, stdout } = await folder.lint('--fix-safe');
+  expect([code, folder.read('compose.yaml'), folder.read('s.conf')]).toEqual([
+    0,
+    WATCHED['compose.yaml'].replace('127.0.0.1', 'master'),
+    'sentinel resolve-hostnames yes\nsentinel monitor main master 6379 1\n',
+  ]);
+  expect(stdout).toMatch(/This fix adds a subnet.*lint --fix\n$/s);
+  expect((await folder.lint('--fix')).stdout).toContain('only one copy of the project');
+  expect(folder.read('compose.yaml')).toContain('ipv4_address');
+});
+
+const FOLLOWS = server('--replicaof master 6379');
+const DATA = 'volumes: [./data:/data]';
+
+test.each([
+  ['a replica that may have saved keys', `${BROKEN}    ${DATA}\n`, /replica would lose/],
+  ['a writable replica', replicaOf('localhost 6379 --replica-read-only no'), /replica would lose/],
+  [
+    'the master of a replica with saved keys',
+    compose({ master: server('--daemonize yes'), replica: [FOLLOWS, DATA] }),
+    /replica would lose/,
+  ],
+  ['a new role', compose({ master: '', b: 'environment: [REDIS_REPLICATION_MODE=slave]' }), /b would lose/],
+  ['one of two possible masters', `${BROKEN}  cache: {image: "redis:7.4"}\n`, /master that you mean/],
+  ['a default of a variable', replicaOf('${HOST:-localhost} 6379'), /another shell/],
+  [
+    'a published server',
+    compose({ master: [server('--bind 127.0.0.1'), 'ports: ["6379:6379"]'], replica: FOLLOWS }),
+    /who can reach/,
+  ],
+  ['a new service', compose({ a: server('--cluster-enabled yes') }), /more containers/],
+])('the fix for %s is only offered, with its cost', async (_, content, cost) => {
+  const folder = new Folder({ 'compose.yaml': content });
+  const { stdout } = await folder.lint('--fix-safe');
+  expect(folder.read('compose.yaml')).toBe(content);
+  expect(stdout).toMatch(cost);
+  expect(stdout).toMatch(/lint --fix\n$/);
+});
+
+test.each(Object.entries(WORKING_PROJECTS))('a working project has no safe fix: %s', (_, { files }) => {
+  const own = Object.entries(files).map(([name, content]) => [name, content.replaceAll('NET.', '10.215.0.')]);
+  expect(linterOf(Object.fromEntries(own)).fix('safe')).toBeUndefined();
+});
+
+test('a fix is not safe if an overlay gives the replica a volume, although only the base is named', async () => {
+  const folder = new Folder({
+    'compose.yaml': BROKEN,
+    'compose.prod.yaml': `services:\n  replica:\n    ${DATA}\n`,
+  });
+  const { stdout } = await folder.lint('compose.yaml', '--fix-safe');
+  expect(stdout).toContain('not fixed, because the project of compose.prod.yaml shares the file');
+  expect(folder.read('compose.yaml')).toBe(BROKEN);
+});
+
+test('a safe fix leaves alone a variable that an application uses', async () => {
+  const content = `${replicaOf('$HOST 6379')}  web: {image: node, environment: [DB=$HOST]}\n`;
+  const folder = new Folder({ 'compose.yaml': content, '.env': 'HOST=gone\n' });
+  expect((await folder.lint('--fix-safe')).stdout).toContain('the edit would also change web');
+  expect(folder.read('.env')).toBe('HOST=gone\n');
+});
+
+test('--fix keeps the address that the file of a second machine needs', async () => {
+  const replica = ['volumes: [./r.conf:/r.conf]', server('/r.conf')];
+  const conf = 'replicaof 192.168.63.10 6379\n';
+  const folder = new Folder({
+    'compose.yaml': compose({ master: MASTER_AT, a: replica }, SUBNET),
+    'compose-second.yaml': compose({ b: replica }),
+    'r.conf': conf,
+  });
+  expect((await folder.lint('--fix')).stdout).toContain('compose-second.yaml shares the file');
+  expect(folder.read('r.conf')).toBe(conf);
+});
+
+test('a fix that cannot be made is not advised, and says why', async () => {
+  const node = ['volumes: [./n.conf:/n.conf]', server('/n.conf')];
+  const folder = new Folder({
+    'compose.yaml': compose({ a: node }),
+    'n.conf': 'cluster-enabled yes\nrequirepass tulip-4711\n',
+  });
+  for (const args of [[], ['--fix'], ['--diff']]) {
+    const { output } = await folder.lint(...args);
+    expect(output).toContain('not fixed, because a password would be copied to another file');
+    expect(output).not.toContain('--fix');
+  }
+});
+
+test('--max-warnings fails a run that has more', async () => {
+  const folder = new Folder({ 'compose.yaml': replicaOf('$HOST 6379') });
+  const codes = [];
+  for (const count of ['1', '0']) codes.push((await folder.lint('--max-warnings', count)).code);
+  expect(codes).toEqual([0, 1]);
+  await expect(folder.lint('--max-warnings', 'few')).rejects.toThrow('Give a whole number');
+});
+
+test('a name is shown whole although the password is a part of it', async () => {
+  const content = compose({ master: server('--requirepass copy'), 'redis-copy1': FOLLOWS });
+  expect((await new Folder({ 'compose.yaml': content }).lint()).stdout).toContain(
+    'redis-copy1 would be unable',
+  );
+});
+
+test('a no-break space in the indentation is named', async () => {
+  const { stdout } = await new Folder({ 'compose.yaml': WORKING.replaceAll('  ', '\u00a0 ') }).lint();
+  expect(stdout).toMatch(/^compose.yaml:2:1: .*no-break/);
+});

@@ -1,6 +1,8 @@
 // @module-tag docker
 // redis-cli shows that each project works. Then `repair --write` must find nothing to change in it.
 import { expect, vi } from 'vitest';
+import type { PlainLint } from '../../../src/app/lint/plain-lint';
+import { cli } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { PASSWORD, WORKING_PROJECTS, type WorkingProject } from './working-projects';
@@ -55,3 +57,29 @@ testRows(rows)('a working project gets no patch: %s', async (_, working, index) 
   expect(stdout).not.toContain(PASSWORD);
   await expectToWork(project, working);
 });
+
+testRows(rows)(
+  'a working project has no safe fix, and works after lint --fix: %s',
+  async (_, working, index) => {
+    const files = Object.entries(working.files).map(([name, content]) => [
+      name,
+      content.replaceAll('NET.', `10.216.${index}.`),
+    ]);
+    const project = await ComposeProject.start(Object.fromEntries(files));
+    await expectToWork(project, working);
+    const fixesOf = async (flag: string) => {
+      const { code, stdout } = await cli('lint', project.root, flag, '--json');
+      expect(code).toBe(0);
+      return (JSON.parse(stdout) as PlainLint).projects.flatMap(({ fix }) => fix ?? []);
+    };
+    const variables = working.files['.env'];
+    for (const line of variables?.match(/^\w+=.*\n/gm) ?? []) {
+      await project.write('.env', variables?.replace(line, '') ?? '');
+      expect(await fixesOf('--fix')).toEqual([]);
+    }
+    if (variables) await project.write('.env', variables);
+    expect(await fixesOf('--fix-safe')).toEqual([]);
+    if ((await fixesOf('--fix')).length > 0) await project.downAndUp();
+    await expectToWork(project, working);
+  },
+);

@@ -100,7 +100,7 @@ test('a node whose env file is missing is not judged', () => {
 });
 
 test.each(
-  Object.entries({
+  Object.entries<Files>({
     'an image of a library': {
       'compose.yaml': compose({ b: ['image: x/test-server', 'command: --replicaof a 6379'] }),
     },

@@ -10,7 +10,7 @@ import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
 import { run as runProgram } from '../lab/run';
 import type { Say } from '../lab/say';
-import { clusterProject, type Files, sentinelProject } from './lint/projects';
+import { clusterProject, crowdedProject, type Files, sentinelProject } from './lint/projects';
 
 const RUNS = 11;
 const KEYSTROKES = 31;
@@ -42,6 +42,7 @@ export async function run(say: Say): Promise<BenchResult> {
         say(name);
         rows.push(...rowsOf(name, written(6), written(60), dclint));
       }
+    rows.push(...fixRows(mkdtempSync(join(top, 'fix-'))));
   } finally {
     rmSync(top, { recursive: true });
   }
@@ -87,6 +88,44 @@ function rowsOf(name: string, small: Project, large: Project, dclint: string): B
   ];
 }
 
+const PRINT_PEAK = `data:text/javascript,process.on('exit',()=>console.log(process.resourceUsage().maxRSS))`;
+
+function fixRows(folder: string): BenchRow[] {
+  const project = { folder, files: crowdedProject(), isBroken: true };
+  const peaks: number[] = [];
+  const [checked = 0, fixed = 0] = medians(RUNS, [
+    () => {
+      writeFileSync(join(folder, 'compose.yaml'), project.files['compose.yaml']);
+      lint(project);
+    },
+    () => {
+      const printed = runNode(
+        project,
+        /^No problems found in 1 /m,
+        '--import',
+        PRINT_PEAK,
+        OURS,
+        'lint',
+        'compose.yaml',
+        '--fix',
+      );
+      peaks.push(Number(printed.trim().split('\n').at(-1)) / 1024);
+    },
+  ]);
+  const peak = median(peaks);
+  return [
+    compared('--fix of 60 nodes, against lint', fixed, checked, 5, RUNS),
+    {
+      what: '--fix of 60 nodes: peak memory',
+      ours: peak,
+      unit: 'MB',
+      goal: '<= 200',
+      met: peak <= 200,
+      runs: RUNS,
+    },
+  ];
+}
+
 function compared(what: string, ours: number, theirs: number, goal: number, runs: number): BenchRow {
   const ratio = ours / theirs;
   return { what, ours, theirs, ratio, unit: 'ms', goal: `ratio <= ${goal}`, met: ratio <= goal, runs };
@@ -104,7 +143,7 @@ function medians(runs: number, works: readonly ((run: number) => void)[]): numbe
   return works.map((_, i) => median(rounds.map((round) => round[i] ?? 0)));
 }
 
-const lint = (project: Project): void =>
+const lint = (project: Project): string =>
   runNode(
     project,
     project.isBroken ? /^\d+ (error|warning).* found in 1 /m : /^No problems found in 1 /,
@@ -114,9 +153,10 @@ const lint = (project: Project): void =>
   );
 
 /** @throws Error unless the output shows that the program has done its work */
-function runNode({ folder }: Project, expected: RegExp, ...args: string[]): void {
+function runNode({ folder }: Project, expected: RegExp, ...args: string[]): string {
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
   if (!expected.test(stdout)) throw new Error(`${args.join(' ')} in ${folder} printed: ${stdout}${stderr}`);
+  return stdout;
 }
 
 /** Each text is new, so that the Compose file is parsed again. */

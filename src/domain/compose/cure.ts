@@ -4,6 +4,7 @@ import type { Change } from './change';
 import { keyOf, nameOf, type Problem } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
 import type { Draft, Editor } from './edit/apply-changes';
+import type { LintRule } from './rules';
 
 export interface Cured {
   readonly draft: Draft;
@@ -35,6 +36,8 @@ export interface Treatment {
   readonly isWanted: (problem: Problem) => boolean;
   /** Why the files must not become a draft. */
   readonly objection?: (draft: Draft) => Text | undefined;
+  /** Whether the problems of one rule are first tried at once, which spares a check for each. */
+  readonly inBatches?: boolean;
   /** Set to learn only whether anything can be cured. */
   readonly stopsAtFirst?: boolean | undefined;
 }
@@ -43,26 +46,54 @@ export function cure(
   editor: Editor,
   original: Draft,
   before: StartCheck,
-  { checked, isWanted, objection, stopsAtFirst }: Treatment,
+  { checked, isWanted, objection, inBatches, stopsAtFirst }: Treatment,
 ): Cured {
   let draft = original;
   let check = before;
   const solved: Problem[] = [];
   const harms = new Map<string, Text>();
   const obstacles = new Map<string, Text>();
+  const unbatched = new Set<LintRule>();
   const tried = new Set<string>();
+  const keep = (cured: readonly Problem[], changed: Draft, after: StartCheck): void => {
+    const left = new Set(after.problems.map(keyOf));
+    solved.push(...check.problems.filter((one) => cured.includes(one) || !left.has(keyOf(one))));
+    for (const one of cured) tried.add(attemptOf(one));
+    draft = changed;
+    check = after;
+  };
   for (let step = 0; step < MAX_STEPS; step++) {
     const wanted = check.problems.filter((one) => canBePatched(one) && isWanted(one));
     const next = wanted.find((one) => !tried.has(attemptOf(one)));
     if (!next) break;
-    tried.add(attemptOf(next));
     const planned = wanted.flatMap(({ changes }) => changes);
+    const batch =
+      inBatches && !unbatched.has(next.rule)
+        ? batchOf(
+            next,
+            wanted.filter((one) => !tried.has(attemptOf(one))),
+          )
+        : [];
+    if (batch.length > 1) {
+      const all = editor.apply(
+        draft,
+        batch.flatMap(({ changes }) => changes),
+        planned,
+      );
+      const after = all && !objection?.(all) ? checked(all) : undefined;
+      if (all && after && batch.every((one) => countOf(one, after) === 0 && !harmOf(one, check, after))) {
+        keep(batch, all, after);
+        continue;
+      }
+      unbatched.add(next.rule);
+    }
+    tried.add(attemptOf(next));
     const changed = editor.apply(draft, next.changes, planned);
     const obstacle = changed ? objection?.(changed) : editor.obstacle;
     obstacles.set(keyOf(next), obstacle ?? text('no edit was found that cures it in this form'));
     if (!changed || obstacle) continue;
     const after = withoutOwnDifferences(checked(changed), before);
-    const left = new Set(after.problems.map(keyOf));
+
     if (
       next.changes.some(({ replacesStart }) => replacesStart) &&
       countOf(next, after) >= countOf(next, check)
@@ -73,14 +104,20 @@ export function cure(
       harms.set(keyOf(next), harm);
       continue;
     }
-    const gone = check.problems.filter((one) => one === next || !left.has(keyOf(one)));
-    solved.push(...gone);
-    draft = changed;
-    check = after;
+    keep([next], changed, after);
     if (stopsAtFirst) break;
   }
   return { draft, check, solved, made: solved.flatMap(({ changes }) => changes), harms, obstacles };
 }
+
+/** The problems of one rule that come first for their services. The cure of an earlier one may make a later one needless. */
+const batchOf = ({ rule }: Problem, open: readonly Problem[]): Problem[] =>
+  open.filter(
+    (one) =>
+      one.rule === rule &&
+      open.find(({ member }) => member === one.member)?.rule === rule &&
+      !one.changes.some(({ replacesStart }) => replacesStart),
+  );
 
 /** Connecting a replica, for instance, must not make it lose data. And no mere warning is worth a new error. */
 function harmOf({ changes, isUncertain }: Problem, before: StartCheck, after: StartCheck): Text | undefined {

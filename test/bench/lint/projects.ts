@@ -62,3 +62,26 @@ export function clusterProject(nodes: number, isBroken: boolean): Files {
   const services = numbers(nodes).map((i) => node(`redis-${i}`, i, command, `data-${i}:/data`));
   return { 'compose.yaml': composeFile([...services, creator], nodes) };
 }
+
+/** Ten topologies of six nodes whose sentinels may not resolve their master's name, among a hundred applications. */
+export function crowdedProject(): Files {
+  const redis = (name: string, command: string): string =>
+    `  ${name}:\n    image: redis:8.0\n    command: ${command}\n`;
+  const nodes = numbers(10).flatMap((n) => [
+    redis(`master-${n}`, 'redis-server'),
+    ...numbers(2).map((i) => redis(`replica-${n}-${i}`, `redis-server --replicaof master-${n} 6379`)),
+    ...numbers(3).map((i) =>
+      redis(
+        `sentinel-${n}-${i}`,
+        `sh -c 'echo sentinel monitor main${n} master-${n} 6379 2 >/tmp/s.conf; exec redis-sentinel /tmp/s.conf'`,
+      ),
+    ),
+  ]);
+  const variables = numbers(15)
+    .map((i) => `      OPTION_${i}: value\n`)
+    .join('');
+  const applications = numbers(100).map(
+    (i) => `  web-${i}:\n    image: node\n    environment:\n${variables}`,
+  );
+  return { 'compose.yaml': ['services:\n', ...nodes, ...applications].join('') };
+}

@@ -118,3 +118,15 @@ test('a no-break space in the indentation is named', async () => {
   const { stdout } = await new Folder({ 'compose.yaml': WORKING.replaceAll('  ', '\u00a0 ') }).lint();
   expect(stdout).toMatch(/^compose.yaml:2:1: .*no-break/);
 });
+
+test('the masters of two topologies are advised, and get, different addresses', () => {
+  const watched = (master: string) => ({
+    [master]: '',
+    [`${master}-copy`]: server(`--replicaof ${master} 6379`),
+    [`${master}-s`]: `command: sh -c 'echo sentinel monitor ${master} ${master} 6379 1 >/tmp/s.conf; exec redis-sentinel /tmp/s.conf'`,
+  });
+  const linter = linterOf(compose({ ...watched('one'), ...watched('two') }));
+  const addressesIn = (said: unknown) => new Set(JSON.stringify(said).match(/ipv4_address: [\d.]+/g));
+  expect(addressesIn(linter.result.problems).size).toBe(2);
+  expect(addressesIn(linter.fix()?.diff)).toEqual(addressesIn(linter.result.problems));
+});

@@ -3,11 +3,12 @@ import { isAddress } from '../../addresses/addresses';
 import { hostAddresses, isInSubnet, lastEighth } from '../../addresses/subnets';
 import { text } from '../../text';
 import { userAction } from '../../user-actions';
-import { getOrCreate } from '../../util/cache';
+import { getOrCreate, oncePer } from '../../util/cache';
 import type { Change } from '../change';
 import { isIgnored } from '../ignored';
 import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
+import type { Machine } from '../read/model';
 import type { Network, Project, Service } from '../read/project';
 import { settingName, settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
@@ -22,6 +23,9 @@ export interface Address {
   readonly changes: readonly Change[];
 }
 
+/** The topologies of one reading of the files must not choose the same address. */
+const chosenIn = oncePer((_: Machine) => new Map<Service, string | undefined>());
+
 export class Addressing {
   /** Whether the lookup of a stopped container's name is known to block, which keeps sentinels from failing over. */
   readonly doNamesBlock: boolean;
@@ -29,7 +33,7 @@ export class Addressing {
   readonly avoidsNames: boolean;
   /** The hosts that replicas name. */
   readonly #written: readonly string[];
-  readonly #chosen = new Map<Service, string | undefined>();
+  readonly #chosen: Map<Service, string | undefined>;
 
   /** @param keepsAddresses whether servers have saved the present addresses, which must then stay */
   constructor(
@@ -37,6 +41,7 @@ export class Addressing {
     readonly keepsAddresses: boolean,
   ) {
     const { shape, running, nodes } = context;
+    this.#chosen = context.isLive ? new Map() : chosenIn(context.setup.machine);
     this.#written = [
       ...new Set(nodes.flatMap(({ start }) => settingOf(start, 'replicaof')?.values[0]?.value ?? [])),
     ];

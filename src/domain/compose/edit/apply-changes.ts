@@ -39,9 +39,7 @@ export class Editor {
     const stepsOf = (all: readonly Change[]) => all.flatMap((change) => stepsFor(change, from.setup));
     const allowed = stepsOf(planned);
     const steps = stepsOf(changes);
-    const together = this.#together(from, steps, allowed);
-    if (together) return together;
-    let draft = from;
+    let draft = this.#together(from, steps, allowed) ?? from;
     for (const step of steps) {
       this.obstacle = undefined;
       const next = this.#make(draft, step, allowed);
@@ -53,16 +51,23 @@ export class Editor {
 
   /** Reading a large file again is what takes time, so edits of separate places are first tried at once. */
   #together(draft: Draft, steps: readonly Change[], allowed: readonly Change[]): Draft | undefined {
-    const open = steps.filter((step) => !isMade(step, draft.setup));
-    const [first, second] = open;
-    if (!first || !second || open.some(({ replacesStart }) => replacesStart)) return undefined;
-    const edits = open.flatMap((step) => candidatesFor(step, draft.setup)[0] ?? []);
     const touch = (a: TextEdit, b: TextEdit): boolean =>
-      a.file === b.file && a.start <= b.end && b.start <= a.end && !deepEqual(a, b);
-    if (edits.some((one) => !this.mayWrite(one.file) || edits.some((other) => touch(one, other))))
-      return undefined;
-    const next = this.#edited(draft, edits);
-    if (!next || !steps.every((step) => isMade(step, next.setup))) return undefined;
+      a.file === b.file && a.start <= b.end && b.start <= a.end;
+    const edits: TextEdit[] = [];
+    const taken: Change[] = [];
+    for (const step of steps.filter((one) => !isMade(one, draft.setup))) {
+      const [own] = candidatesFor(step, draft.setup);
+      if (!own || step.replacesStart || own.some(({ file }) => !this.mayWrite(file))) return undefined;
+      const added = own.filter(
+        (one) => !edits.some((other) => other.start === one.start && deepEqual(one, other)),
+      );
+      if (added.some((one) => edits.some((other) => touch(one, other)))) continue;
+      edits.push(...added);
+      taken.push(step);
+    }
+    const [first, second] = taken;
+    const next = second && this.#edited(draft, edits);
+    if (!first || !next || !taken.every((step) => isMade(step, next.setup))) return undefined;
     return sideEffectOf(edits, first, draft.setup, next.setup, allowed) ? undefined : next;
   }
 

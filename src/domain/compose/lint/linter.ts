@@ -102,6 +102,7 @@ export class Linter {
     const cured = cure(new Editor(this.#sources, this.machine.mayWrite), this.#original, this.#check, {
       checked: ({ setup }) => checkFiles(setup, this.#live),
       isWanted: this.#wantedIn(scope),
+      inBatches: !stopsAtFirst,
       objection: (draft) =>
         (scope === 'safe' ? this.#changedApplication(draft) : undefined) ?? objection?.(draft),
       stopsAtFirst,

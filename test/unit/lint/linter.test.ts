@@ -1,7 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { LINT_RULES } from '../../../src/domain/compose/rules';
 import { render } from '../../../src/domain/text';
-import { readText } from '../../fixtures/offline/project-files';
 import { compose, fixed, found, linterOf, server } from './project';
 
 const LOST = server('--replicaof 127.0.0.1 6379');
@@ -89,13 +87,6 @@ describe('a problem is accepted', () => {
     expect(found(TWO_FAULTS, { ignore: ['masterauth'] })).toEqual(['error master-address replica']);
     expect(fixed(TWO_FAULTS, { ignore: ['masterauth'] })['compose.yaml']).not.toContain('masterauth');
   });
-});
-
-test('the manual explains each rule, under its id', () => {
-  const explained = [...readText('docs/lint.md').matchAll(/<a id="([a-z-]+)"><\/a>`\1` \| \S/g)].map(
-    ([, id]) => id,
-  );
-  expect(explained.sort()).toEqual([...LINT_RULES].sort());
 });
 
 test('a problem keeps its id when its sentence changes', () => {

@@ -3,12 +3,14 @@
 import type { Draft } from '../../domain/compose/edit/apply-changes';
 import type { FixAttempt, FixScope, LintFix, LintResult } from '../../domain/compose/lint/lint-result';
 import { Linter } from '../../domain/compose/lint/linter';
+import { allServices } from '../../domain/compose/read/compare-readings';
 import type { Project, ProjectLabels } from '../../domain/compose/read/model';
 import { readProject } from '../../domain/compose/read/project';
 import type { LintRule } from '../../domain/compose/rules';
 import type { Log } from '../../domain/log';
 import type { Text } from '../../domain/text';
 import { text } from '../../domain/text';
+import { deepEqual } from '../../domain/util/deep-equal';
 import { objectionTo } from '../compose/check-patch';
 import { commandLine } from '../compose/compose-command';
 import { Compose, namedProfiles, Rejection } from '../compose/compose-config';
@@ -37,6 +39,11 @@ export interface ProjectAttempt extends FixAttempt {
   /** Set if the only fix would harm another project, with that project's file. */
   readonly refused?: { readonly fix: LintFix; readonly file: string } | undefined;
 }
+
+const meaningsOf = (project: Project): string[] =>
+  [project.meaning(), ...allServices(project).map(({ meaning }) => meaning)].flatMap((one) => [
+    ...one.values(),
+  ]);
 
 export class ProjectLint {
   readonly result: LintResult;
@@ -130,7 +137,9 @@ export class ProjectLint {
     try {
       resolved = await compose.resolve({ ...before, profiles: namedProfiles(before) }, this.#machine);
     } catch (error) {
-      if (error instanceof Rejection && this.#linter.isIncomplete) return { kind: 'incomplete' };
+      // The two readings differ only where a variable is not set, on which Compose may insist.
+      const lacksVariable = !deepEqual(meaningsOf(before), meaningsOf(this.#linter.project));
+      if (error instanceof Rejection && lacksVariable) return { kind: 'incomplete' };
       throw error;
     }
     if (!resolved) return { kind: 'noCompose' };

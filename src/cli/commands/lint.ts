@@ -87,7 +87,7 @@ async function lint(selection: Selection, options: Options, out: Output): Promis
   if (signal) run = await fixProjects(selection, settings, signal, scope);
   else run = options.diff ? planFixes(selection, settings, scope) : lintProjects(selection, settings);
   const hasFailed = run.projects.some(({ outcome }) => outcome?.kind === 'failed');
-  if (!options.fix && !options.diff && !options.json && !hasFailed) run = withNextFix(run);
+  if (!options.fix && !options.diff && !hasFailed) run = withNextFix(run);
   const plain = plainLint(run, process.cwd(), inCommands);
   if (options.diff) {
     out.result(

@@ -517,6 +517,17 @@ const ROWS: Record<string, Row> = {
     ),
     problems: ['error address-conflict replica'],
   },
+  'a single sentinel with “scale”': {
+    files: watched(MONITOR, { s1: [...SENTINEL, 'scale: 1'], s2: 'image: node' }),
+    problems: ['warning sentinel-quorum s1'],
+    fix: 'scale: 3',
+  },
+  'a closed master beside a replica whose port is a variable': {
+    files: pair([server('--replicaof master 6379'), 'ports: ["$P:6379"]'], server('--bind 127.0.0.1')),
+    problems: ['error bind master', 'warning missing-value replica'],
+    fix: '--bind 0.0.0.0',
+    left: ['warning missing-value replica'],
+  },
   'an address outside the only subnet': {
     files: pair(server('--replicaof master 6379'), MASTER_AT.replace('10.5', '10.6'), SUBNET),
     problems: ['error address-conflict master'],

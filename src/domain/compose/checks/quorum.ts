@@ -80,7 +80,7 @@ function tooHigh(
   const scaling = {
     kind: 'key',
     service: member.service,
-    path: ['deploy', 'replicas'],
+    path: member.service.meaning.has('scale') ? ['scale'] : ['deploy', 'replicas'],
     value: scale,
   } as const;
   const lowering =

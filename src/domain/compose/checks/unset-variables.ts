@@ -5,7 +5,7 @@ import { type Text, text } from '../../text';
 import type { Change } from '../change';
 import { hasGap } from '../read/interpolate';
 import type { LintRule } from '../rules';
-import { isServer } from '../setup';
+import { isServer, type Member } from '../setup';
 import type { CheckContext, Problem } from './check-context';
 import { isHelper, isRedis } from './groups';
 import { networkOwner } from './reach';
@@ -42,6 +42,15 @@ const DEPENDENCES: Readonly<Record<string, Dependence>> = {
   depends_on: { unknown: [], doubtful: ['missing-file'] },
 };
 
+/** Rules to which the variables of other services make no difference. */
+const OF_ONE_SERVER: readonly LintRule[] = [
+  'bind',
+  'protected-mode',
+  'cluster-bus-protection',
+  'sentinel-resolve-hostnames',
+  'file-permissions',
+];
+
 /** Rules that compare an address with those of the other services, and with their ports. */
 const OF_ADDRESSES: readonly LintRule[] = ['master-address', 'cluster-create-nodes'];
 
@@ -58,12 +67,13 @@ function writesGap(change: Change): boolean {
 
 export function withoutGuesses(context: CheckContext, problems: readonly Problem[]): Problem[] {
   const { members, helpers } = context.group;
-  const services = [...members, ...helpers].flatMap(({ service }) => [
-    service,
-    networkOwner(context, service),
-  ]);
-  const keys = new Set(services.flatMap(({ unsetVariables }) => unsetVariables.map(({ usedIn }) => usedIn)));
-  const dependences = Object.entries(DEPENDENCES).flatMap(([key, one]) => (keys.has(key) ? one : []));
+  const keysOf = (some: readonly Member[]): Set<string> =>
+    new Set(
+      some
+        .flatMap(({ service }) => [service, networkOwner(context, service)])
+        .flatMap(({ unsetVariables }) => unsetVariables.map(({ usedIn }) => usedIn)),
+    );
+  const ofGroup = keysOf([...members, ...helpers]);
   // A server that is not read may be the master, on any port.
   const hasUnread = context.setup.members.some(
     (one) =>
@@ -73,7 +83,9 @@ export function withoutGuesses(context: CheckContext, problems: readonly Problem
       !isHelper(one),
   );
   return problems.flatMap((problem) => {
-    const { rule, changes, isUncertain } = problem;
+    const { rule, changes, isUncertain, member } = problem;
+    const keys = OF_ONE_SERVER.includes(rule) ? keysOf([member]) : ofGroup;
+    const dependences = Object.entries(DEPENDENCES).flatMap(([key, one]) => (keys.has(key) ? one : []));
     const isOfAddress = OF_ADDRESSES.includes(rule) && (hasUnread || (isUncertain && keys.has('ports')));
     const isDoubtful = isOfAddress || dependences.some(({ doubtful }) => doubtful.includes(rule));
     if ((isDoubtful && isUncertain) || dependences.some(({ unknown }) => unknown.includes(rule))) return [];

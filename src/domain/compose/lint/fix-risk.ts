@@ -94,7 +94,7 @@ export function riskOf(problem: Problem, groups: readonly Group[], setup: Setup)
       'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
     );
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
-  if (addsKey('services') || addsKey('deploy')) return text('This fix starts more containers.');
+  if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
   if (problem.risk) return problem.risk;
   if (isUncertain) return undefined;
   if (changes.some((change) => replacesShellVariable(change, setup)))

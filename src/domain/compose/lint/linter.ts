@@ -17,7 +17,6 @@ import { byHand, type FileFacts, joinedByService, patchOf, shownSpan } from '../
 import { type Draft, Editor } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
 import { maskedText, passwordMask } from '../passwords';
-import { hasGap } from '../read/interpolate';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPath } from '../read/load';
 import type { Machine, Project, ProjectLabels } from '../read/project';
@@ -159,14 +158,6 @@ export class Linter {
   /** The project, with the profiles that start what was not checked. */
   get project(): Project {
     return { ...(this.#original.setup.projects[0] as Project), profiles: this.#check.uncheckedProfiles };
-  }
-
-  /** Whether the files lack something that Compose may insist on, or have a service that cannot be read. */
-  get isIncomplete(): boolean {
-    return this.#original.setup.members.some(
-      ({ service }) =>
-        service.failure || service.missingEnvFile || [...service.meaning.values()].some(hasGap),
-    );
   }
 
   /** Hides the passwords of the project, before and after one of its fixes. */

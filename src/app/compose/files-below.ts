@@ -4,7 +4,8 @@ import { errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 
 /** Folders of other people's code, and of tools. */
-const SKIPPED = /^(?:node_modules|vendor|bower_components|venv|__pycache__|\.(?!devcontainer$|docker$).*)$/;
+const SKIPPED =
+  /^(?:node_modules|vendor|bower_components|venv|__pycache__|\.(?!(?:devcontainer|docker|github|gitlab|ci|circleci|buildkite)$).*)$/;
 
 /**
  * The files in a folder and below it, the nearest first. Links to folders are not followed.

@@ -107,7 +107,7 @@ function gapLines({ projects, notChecked }: PlainLint): string[] {
 function checkLines({ projects }: PlainLint): string[] {
   const [first, ...others] = projects.filter(({ checkCommands }) => checkCommands);
   if (!first?.checkCommands) return [];
-  const lead = `To check the rest on real servers${others.length > 0 ? ', one project at a time' : ''}:`;
+  const lead = `To check the rest on real servers, with the project’s variables set${others.length > 0 ? ', one project at a time' : ''}:`;
   return [lead, ...first.checkCommands.map((command) => `  ${command}`)];
 }
 
@@ -136,10 +136,8 @@ function summaryOf({ projects, unreadable, notChecked, errors, warnings }: Plain
     judged > 0 &&
       `${amounts || 'No problems'} ${found} in ${counted(judged, 'project')}${ignored > 0 ? ` (${ignored} ignored)` : ''}.`,
 
-    // Beside a file that was not read, this would pass for a verdict on that one too.
     others > 0 &&
-      notChecked.length === 0 &&
-      `No replication, Sentinel or Cluster found in ${counted(others, judged > 0 ? 'other project' : 'project')}.`,
+      `No replication, Sentinel or Cluster found in ${counted(others, judged > 0 ? 'other project' : 'project')}${notChecked.length > 0 ? ' of those that were read' : ''}.`,
     !amounts &&
       (notChecked.length > 0 || projects.some((one) => one.notChecked.length > 0)) &&
       'Not everything was checked.',
@@ -162,7 +160,21 @@ function nextStep(
     .filter((word, i) => !/^--format(=|$)|^--fix-safe$/.test(word) && args[i - 1] !== '--format')
     .map(shellWord);
   const end = words.includes('--') ? words.indexOf('--') : words.length;
-  const command = `redis-topology-lab ${words.toSpliced(end, 0, FLAGS[nextFix]).join(' ')}`;
+  // The smallest cure comes first. That of hostname-lookup is a subnet, also for a name that the fix has just written.
+  const fixable = projects
+    .flatMap(({ problems }) => problems)
+    .filter((one) => one.mayBeFixed && !one.withheld);
+  const mayAddSubnet = fixable.some(
+    ({ rule, setting }) =>
+      rule === 'hostname-lookup' || (rule === 'master-address' && setting?.startsWith('sentinel')),
+  );
+  const isSpared =
+    nextFix === 'all' &&
+    mayAddSubnet &&
+    fixable.some(({ rule }) => rule !== 'hostname-lookup') &&
+    !args.join().includes('hostname-lookup');
+  const flags = `${FLAGS[nextFix]}${isSpared ? ' --ignore hostname-lookup' : ''}`;
+  const command = `redis-topology-lab ${words.toSpliced(end, 0, flags).join(' ')}`;
   return [
     ...sentences,
     nextFix === 'safe'

@@ -6,7 +6,7 @@ import type { Span } from './traced';
 export type StartFault =
   | { readonly kind: 'lineBreak' | 'foldedDocument' | 'carriageReturn' | 'byteOrderMark' }
   | { readonly kind: 'noValue'; readonly option: string; readonly isLast: boolean }
-  | { readonly kind: 'unreadFile'; readonly path: string };
+  | { readonly kind: 'unreadFile' | 'replacedMount'; readonly path: string };
 
 export class Unknown extends Error {
   override readonly name = 'Unknown';
@@ -30,8 +30,8 @@ export const invalidSyntax = (span: Span | undefined): Unknown =>
 export const unlistedCommand = (span: Span | undefined): Unknown =>
   new Unknown(text('it runs a program whose effects are not known'), span);
 
-export const wouldFail = (span: Span | undefined): Unknown =>
-  new Unknown(text('a command of the script would fail'), span);
+export const wouldFail = (span: Span | undefined, fault?: StartFault): Unknown =>
+  new Unknown(text('a command of the script would fail'), span, fault);
 
 export const tooComplex = (span?: Span): Unknown =>
   new Unknown(text('its scripts or files are too large, or nested too deeply'), span);

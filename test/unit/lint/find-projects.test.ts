@@ -145,3 +145,7 @@ test('an empty file is named as such', async () => {
   const { notChecked } = await new Folder({ 'compose.yaml': '' }).json();
   expect(notChecked).toEqual(['compose.yaml, which defines no services']);
 });
+
+test('the folders of CI are searched', async () => {
+  expect((await new Folder({ '.github/docker-compose.yml': BROKEN }).json()).errors).toBe(1);
+});

@@ -528,6 +528,20 @@ const ROWS: Record<string, Row> = {
     fix: '--bind 0.0.0.0',
     left: ['warning missing-value replica'],
   },
+  'a master’s name that extra_hosts hides': {
+    files: pair([server('--replicaof master 6379'), 'extra_hosts: ["master:host-gateway"]']),
+    problems: ['warning master-address replica'],
+  },
+  'a node that the creation names twice': {
+    files: cluster(`command: ${CREATE.replace('c:6379', 'c:6379 c:6379')}`),
+    problems: ['warning cluster-create-nodes init'],
+  },
+  'sed -i on a mounted file': {
+    files: watched(MONITOR, {
+      s3: ['volumes: [./s.conf:/s.conf]', 'command: sh -c "sed -i s/a/b/ /s.conf && redis-sentinel /s.conf"'],
+    }),
+    problems: ['warning file-permissions s3'],
+  },
   'an address outside the only subnet': {
     files: pair(server('--replicaof master 6379'), MASTER_AT.replace('10.5', '10.6'), SUBNET),
     problems: ['error address-conflict master'],

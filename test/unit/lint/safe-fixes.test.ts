@@ -130,3 +130,13 @@ test('the masters of two topologies are advised, and get, different addresses', 
   expect(addressesIn(linter.result.problems).size).toBe(2);
   expect(addressesIn(linter.fix()?.diff)).toEqual(addressesIn(linter.result.problems));
 });
+
+test('the command that is suggested for an offered fix adds no subnet', async () => {
+  const folder = new Folder({
+    ...WATCHED,
+    'compose.yaml': `${WATCHED['compose.yaml']}  cache: {image: "redis:7.4"}\n`,
+  });
+  const [, flags = ''] = /lab lint (.*)\n$/.exec((await folder.lint()).stdout) ?? [];
+  expect((await folder.lint(...flags.split(' '))).code).toBe(0);
+  expect(folder.read('compose.yaml')).not.toContain('subnet');
+});

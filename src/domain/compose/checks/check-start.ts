@@ -86,7 +86,7 @@ export function checkStart(read: Setup, live: LiveState, misread: Misread = new 
 /** A single server gets no advice. But its script or its unseen file may hide a topology. */
 function unreadPlainServer(setup: Setup, live: LiveState): Text[] {
   const members = setup.members
-    .filter(isRedis)
+    .filter((one) => isRedis(one) && (one.baseImage !== '' || one.service.build))
     .filter(({ start }) => start.kind !== 'unreadable' || !start.isAbsent);
   return unreadNodes(new CheckContext(setup, live, { shape: 'none', members, helpers: [] }), new Map(), []);
 }

@@ -66,7 +66,9 @@ export function clusterCreation(
         `${service.meaning.get('healthcheck')} ${service.meaning.get('post_start')}`,
       ),
     ) ||
-    helpers.some(({ start }) => start.kind === 'script' && start.fault) ||
+    helpers.some(
+      ({ start }) => start.kind === 'script' && start.fault && start.fault.kind !== 'replacedMount',
+    ) ||
     byVariables !== undefined;
   const hasFault = helpers.some(({ start }) => start.kind === 'script' && start.fault?.kind === 'lineBreak');
   if (exists || hasFault) return { outlook: [], problems: [] };
@@ -148,6 +150,20 @@ function creatorProblems(
   const problems = nodeWords(launch).flatMap(
     (word, i) => wrongNode(context, addressing, member, word, i) ?? [],
   );
+  const twice = nodeWords(launch).find(
+    (word, i, all) => all.findIndex(({ value }) => value === word.value) < i,
+  );
+  if (twice && !context.isLive && problems.length === 0)
+    problems.push({
+      ...common,
+      rule: 'cluster-create-nodes',
+      setting: twice.value,
+      // A node that is named twice as a replica does no harm.
+      isUncertain: true,
+      span: twice.outer,
+      what: (names) => text('{0} names the node {1} twice', names, twice.value),
+      changes: [],
+    });
   const replicas = String(replicasOf(launch));
   const tooFew = tooFewNodes(member, nodeWords(launch).length, replicasOf(launch), (value) =>
     words.filter((one) => one.value === replicas).length === 1

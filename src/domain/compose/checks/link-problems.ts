@@ -99,6 +99,33 @@ function whyUndecided(
   return destination?.kind === 'outside' && !isLive ? text('{0} is outside the project', address) : undefined;
 }
 
+/** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
+function hiddenName(
+  context: CheckContext,
+  { member, name, setting: written, destination }: Link,
+  master: Member,
+): Problem | undefined {
+  const host = written?.values[0]?.value ?? '';
+  const isHidden =
+    master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
+  if (context.isLive || !isHidden || destination?.kind !== 'outside') return undefined;
+  return {
+    rule: 'master-address',
+    setting: name,
+    isUncertain: true,
+    what: (names) =>
+      text(
+        '{0} would look for {1} on this machine, where that service does not publish the port',
+        names,
+        host,
+      ),
+    member,
+    span: written?.span,
+    changes: [],
+    advice: text('Remove {0} from “extra_hosts”.', host),
+  };
+}
+
 /** A link among services of which none is evidently the master. */
 export function lostLink(context: CheckContext, link: Link): Problem | undefined {
   const { member, setting: written, destination, address } = link;
@@ -129,6 +156,8 @@ function linkProblem(
   const { member, name, setting: written, address, destination } = link;
   const common = { member, setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isIncomplete(member, written)) return missingValue(link, master);
+  const hidden = hiddenName(context, link, master);
+  if (hidden) return hidden;
   if (isUndecided(context, link)) return undefined;
   if (member === master) {
     return (

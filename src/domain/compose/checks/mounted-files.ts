@@ -51,12 +51,16 @@ export function missingFile({ setup }: CheckContext, member: Member, path: strin
       ),
   );
   if (mayBeWritten) return undefined;
+  // The files of one missing folder are one problem.
+  const parent = machine.resolve(source, '..');
+  const isOutside = relative(folder, source).startsWith('..');
+  const missing = isOutside && machine.kindOf?.(parent) === 'absent' ? parent : source;
   const [only] = others.length === 1 ? others : [];
   return {
     rule: 'missing-file',
     // A path outside the project may exist on the machine for which the file is meant.
-    isUncertain: relative(folder, source).startsWith('..'),
-    what: (names) => text('{0} would start without {1}, which does not exist', names, shown(source)),
+    isUncertain: isOutside,
+    what: (names) => text('{0} would start without {1}, which does not exist', names, shown(missing)),
     member,
     span: mount.written?.span ?? mount.span,
     changes:

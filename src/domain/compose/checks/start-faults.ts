@@ -53,6 +53,8 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
       return span && byteOrderMark(context, member, span);
     case 'noValue':
       return context.isLive ? undefined : noValue(member, span, fault);
+    case 'replacedMount':
+      return context.isLive ? undefined : replacedMount(member, span, fault.path);
     case 'foldedDocument':
       return foldedDocument(context, member, span);
     case 'carriageReturn':
@@ -98,6 +100,19 @@ function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, spa
     causes: EXITS,
   };
 }
+
+const replacedMount = (member: Member, span: Span | undefined, path: string): Problem => ({
+  rule: 'file-permissions',
+  setting: path,
+  // The script may go on without that command.
+  isUncertain: true,
+  what: (names) =>
+    text('{0} would fail to replace {1}, as “sed -i” does, because that file is a mount', names, path),
+  member,
+  span,
+  changes: [],
+  advice: text('Write the result to another file, such as one in /tmp, and start the server with that.'),
+});
 
 /** A here-document needs its line breaks, which YAML keeps only in a `|` block. */
 function foldedDocument({ setup }: CheckContext, member: Member, span: Span | undefined): Problem {

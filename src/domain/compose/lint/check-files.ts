@@ -50,7 +50,10 @@ export function checkFiles(whole: Setup, live: LiveState): FilesCheck {
         ? [text('{0} (not in the chosen profiles)', namesOf(skipped))]
         : []),
     ],
-    uncheckedProfiles: most?.projects[0]?.profiles ?? [],
+    uncheckedProfiles:
+      (groups.length === 0 ? skipped[0]?.service.profiles.slice(0, 1) : undefined) ??
+      most?.projects[0]?.profiles ??
+      [],
     harms: checks.flatMap(({ harms }) => harms),
     outlook: [],
     differences: [],

@@ -126,7 +126,8 @@ export class Run {
    */
   write({ state, context, span }: Call, path: string, file: FileState, how?: 'replace'): State {
     const mount = this.container.mountAt(path);
-    const isBusy = context.open.includes(path) || (how === 'replace' && mount?.target === path);
+    if (how === 'replace' && mount?.target === path) throw wouldFail(span, { kind: 'replacedMount', path });
+    const isBusy = context.open.includes(path);
     const folder = containerPath(path, '..');
     const parent = state.files.get(folder)?.kind ?? this.container.kindOf(folder);
     const isInFolder = parent !== 'absent' && parent !== 'text';

@@ -1,5 +1,5 @@
 import { strict as assert } from 'node:assert';
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   type CodeAction,
@@ -42,6 +42,10 @@ export class ComposeFiles {
     writeFileSync(this.uri(name).fsPath, content);
   }
 
+  onDisk(name: string): string {
+    return readFileSync(this.uri(name).fsPath, 'utf8');
+  }
+
   async open(name = 'compose.yaml'): Promise<TextDocument> {
     return (await window.showTextDocument(this.uri(name), { preview: false })).document;
   }
@@ -63,7 +67,10 @@ export class ComposeFiles {
   async shows(...expected: string[]): Promise<void> {
     const shown = (): string =>
       this.marks()
-        .map(({ name, mark }) => `${name}:${mark.range.start.line + 1} ${mark.code ?? 'unreadable'}`)
+        .map(
+          ({ name, mark }) =>
+            `${name}:${mark.range.start.line + 1} ${mark.code ?? (mark.message.startsWith('Not saved') ? 'unsaved' : 'unreadable')}`,
+        )
         .sort()
         .join(', ');
     await eventually(`the problems [${expected}]`, () => shown() === expected.join(', '), { instead: shown });
@@ -78,17 +85,22 @@ export class ComposeFiles {
       );
   }
 
-  /** A code action on the first problem. @returns a function that chooses it */
-  async offered(title: string, kind = CodeActionKind.QuickFix): Promise<() => Promise<unknown>> {
+  /** The code actions on the first problem. */
+  async actions(kind = CodeActionKind.QuickFix): Promise<CodeAction[]> {
     const [first] = this.marks();
     assert.ok(first, 'there is no problem');
     await workspace.openTextDocument(first.uri);
-    const all = await commands.executeCommand<CodeAction[]>(
+    return commands.executeCommand<CodeAction[]>(
       'vscode.executeCodeActionProvider',
       first.uri,
       first.mark.range,
       kind.value,
     );
+  }
+
+  /** @returns a function that chooses it */
+  async offered(title: string, kind?: CodeActionKind): Promise<() => Promise<unknown>> {
+    const all = await this.actions(kind);
     const command = all.find((one) => one.title.includes(title))?.command;
     assert.ok(command, `no ${title} among ${all.map((one) => one.title).join(' | ')}`);
     return async () => commands.executeCommand(command.command, ...(command.arguments ?? []));

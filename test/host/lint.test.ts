@@ -81,10 +81,71 @@ describe('the linter', () => {
     assert.equal(conf.getText(), CONF.replace('127.0.0.1', 'master'));
   });
 
+  it('prefers the safe fix, and lists all safe fixes before the full one @long', async () => {
+    const { files } = await openBroken();
+    const own = (await files.actions()).filter(({ command }) => command?.command.startsWith('redis'));
+    assert.deepEqual(
+      own.map(({ title, isPreferred }) => (isPreferred ? `* ${title}` : title)),
+      [
+        '* Set “replicaof master 6379”',
+        'Apply all safe Redis fixes',
+        'Fix all Redis problems',
+        'Preview all Redis fixes',
+        'Ignore master-address for replica',
+      ],
+    );
+  });
+
+  it('names the cost of a fix that may delete keys, and neither prefers it nor offers it on save @long', async () => {
+    const { files } = await openBroken(`${BROKEN}    volumes: [./data:/data]\n`);
+    const [first] = await files.actions();
+    assert.equal(first?.title, 'Set “replicaof master 6379” (may delete keys)');
+    assert.ok(!first.isPreferred);
+    assert.deepEqual(await files.actions(CodeActionKind.SourceFixAll), []);
+  });
+
+  describe('when the Compose file is saved after a fix in a hidden file @long', () => {
+    const UNSAVED = `${join('conf', 'r.conf')}:1 unsaved`;
+    async function fixHidden(typed?: string) {
+      const files = new ComposeFiles({ 'compose.yaml': MOUNTING, 'conf/r.conf': CONF });
+      const document = await files.open();
+      await files.type('compose.yaml', 'services', '# typed\nservices');
+      if (typed) await files.type('conf/r.conf', 'port', typed);
+      await files.shows(IN_CONF);
+      await files.choose('all safe');
+      await files.shows();
+      assert.equal(files.onDisk('conf/r.conf'), CONF);
+      return { files, document };
+    }
+
+    it('saves that file too', async () => {
+      const { files, document } = await fixHidden();
+      await document.save();
+      await eventually('the saved fix', () => files.onDisk('conf/r.conf').includes('replicaof master'));
+    });
+
+    it('marks that file instead if the user has edited it too, until it is saved', async () => {
+      const { files, document } = await fixHidden('PORT');
+      await document.save();
+      await files.shows(UNSAVED);
+      assert.equal(files.onDisk('conf/r.conf'), CONF);
+      await workspace.saveAll();
+      await files.shows();
+    });
+
+    it('marks that file if saving it fails', async () => {
+      const { files, document } = await fixHidden();
+      files.write('conf/r.conf', `${CONF}# from another program\n`);
+      await document.save();
+      await files.shows(UNSAVED);
+      assert.match(files.onDisk('conf/r.conf'), /another program/);
+    });
+  });
+
   it('keeps a byte order mark and CRLF @long', async () => {
     const encode = (content: string) => Buffer.from(`\uFEFF${content.replaceAll('\n', '\r\n')}`);
     const { files, document } = await openBroken(encode(BROKEN));
-    await files.choose('Fix all', CodeActionKind.SourceFixAll);
+    await files.choose('all safe', CodeActionKind.SourceFixAll);
     await document.save();
     assert.deepEqual(readFileSync(document.fileName), encode(FIXED));
   });
@@ -93,7 +154,7 @@ describe('the linter', () => {
     const files = new ComposeFiles({ 'compose.yaml': MOUNTING, 'conf/r.conf': withGbk(CONF) });
     await files.open();
     await files.shows(IN_CONF);
-    await files.choose('Fix all', CodeActionKind.SourceFixAll);
+    await files.choose('all safe', CodeActionKind.SourceFixAll);
     await workspace.saveAll();
     const fixed = withGbk(CONF.replace('127.0.0.1', 'master'));
     assert.deepEqual(readFileSync(files.uri('conf/r.conf').fsPath), fixed);
@@ -115,7 +176,7 @@ describe('the linter', () => {
 
   it('accepts a problem with a comment above its service @long', async () => {
     const { files, document } = await openBroken();
-    await files.choose('Accept master-address for replica');
+    await files.choose('Ignore master-address for replica');
     assert.equal(
       document.getText(),
       BROKEN.replace('  replica:', '  # topology-lab-ignore master-address\n$&'),
@@ -139,7 +200,10 @@ describe('the linter', () => {
     const report = await eventually('the report', () =>
       workspace.textDocuments.find(({ uri }) => uri.path.includes('Check of compose.yaml')),
     );
-    assert.match(report.getText(), /compose\.yaml:6.*master-address[\s\S]*Not checked[\s\S]*other/);
+    assert.match(
+      report.getText(),
+      /compose\.yaml:6.*master-address[\s\S]*Not checked[\s\S]*other[\s\S]*docker compose up -d\s+redis-topology-lab status\s*$/,
+    );
   });
 
   it('clears the problems once the last file of the project is closed @long', async () => {

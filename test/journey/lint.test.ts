@@ -51,9 +51,9 @@ afterAll(() => {
 const env = { DOCKER_HOST: `unix://${socket}`, VSCODE_CLI: '1' };
 
 /** @returns the file's path */
-async function openBrokenFile({ workbench, editor }: JourneyContext): Promise<string> {
+async function openBrokenFile({ workbench, editor }: JourneyContext, sentinel = SENTINEL): Promise<string> {
   const { workspaceDir } = editor.server.profile;
-  writeFileSync(join(workspaceDir, 'sentinel.conf'), SENTINEL);
+  writeFileSync(join(workspaceDir, 'sentinel.conf'), sentinel);
   writeFileSync(join(workspaceDir, 'compose.yaml'), COMPOSE);
   await workbench.page.keyboard.press('ControlOrMeta+P');
   await workbench.quickInput.fill('compose.yaml');
@@ -77,7 +77,7 @@ journey(
     await quickFix(workbench, address, 'Set “replicaof', () => picture('2-quick-fix'));
     await address.waitFor({ state: 'detached' });
     expect(await workbench.editorText()).not.toContain('127.0.0.1');
-    await workbench.notification('needs “docker compose down”').waitFor();
+    expect(await workbench.editorText()).toContain('--replicaof master 6379');
     await picture('3-fixed-one');
     await page.keyboard.press('ControlOrMeta+Z');
     await address.waitFor();
@@ -98,7 +98,11 @@ journey(
     await page.getByText('No problems have been detected in the workspace.').first().waitFor();
     await workbench.tab('Patch for').waitFor({ state: 'detached' });
     await picture('5-empty');
-    await workbench.runCommand('File: Save All Files');
+    await workbench.notification('Nothing is saved yet').waitFor();
+    await workbench.tab('compose.yaml').click();
+    await page.keyboard.press('ControlOrMeta+S');
+    await workbench.notification('Also saved sentinel.conf').waitFor();
+    expect(readFileSync(join(file, '../sentinel.conf'), 'utf8')).toContain('6379 2');
     await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 30_000 }).toContain('--masterauth pw');
 
     await workbench.runCommand('Redis Topologies: Check Compose File…');
@@ -112,6 +116,37 @@ journey(
 );
 
 journey(
+  'saving applies only the safe fixes, and saves the mounted file too',
+  'lint-on-save',
+  async (me) => {
+    const { workbench, picture } = me;
+    const { page } = workbench;
+    const unresolved = SENTINEL.replace('sentinel resolve-hostnames yes\n', '');
+    const file = await openBrokenFile(me, unresolved);
+    const conf = (): string => readFileSync(join(file, '../sentinel.conf'), 'utf8');
+    await workbench.tab('compose.yaml').dblclick();
+    await page.keyboard.press('ControlOrMeta+End');
+    await page.keyboard.insertText('# typed');
+    await page.keyboard.press('ControlOrMeta+S');
+    await workbench.notification('Also saved sentinel.conf').waitFor();
+    await expect.poll(() => page.locator('.tab.dirty').count(), { timeout: 30_000 }).toBe(0);
+    await picture('saved');
+    expect(conf()).toContain('resolve-hostnames yes');
+    expect(conf()).toContain('monitor main master 6379 4');
+    expect(readFileSync(file, 'utf8')).toMatch(/--replicaof master 6379.*# typed$/s);
+    expect(readFileSync(file, 'utf8')).not.toContain('subnet');
+
+    await page.keyboard.press('ControlOrMeta+Z');
+    await page.getByRole('button', { name: 'Undo in 2 Files' }).click();
+    await problemRows(workbench, 'sentinel-resolve-hostnames').waitFor();
+    await workbench.runCommand('File: Save without Formatting');
+    await expect.poll(conf, { timeout: 30_000 }).toBe(unresolved);
+    expect(readFileSync(file, 'utf8')).toBe(`${COMPOSE}# typed`);
+  },
+  { env, container: 'Explorer', settings: { 'editor.codeActionsOnSave': { 'source.fixAll': 'explicit' } } },
+);
+
+journey(
   'in Restricted Mode, problems are shown and fixed without any process',
   'lint-restricted',
   async (me) => {
@@ -119,7 +154,15 @@ journey(
     writeFileSync(join(folder, 'docker'), '#!/bin/sh\n: >"$0.ran"\n', { mode: 0o755 });
     await workbench.statusBarItem('Restricted Mode').waitFor();
     await openBrokenFile(me);
-    await quickFix(workbench, problemRows(workbench, 'master-address'), 'Fix all Redis problems');
+    await quickFix(
+      workbench,
+      problemRows(workbench, 'master-address'),
+      'Fix all Redis problems (adds a subnet)',
+    );
+    await workbench.dialog('needs “docker compose down”').waitFor();
+    await picture('cost');
+    expect(await workbench.editorText()).toContain('127.0.0.1');
+    await workbench.answerDialog('Apply this fix?', 'Apply');
     await workbench.page.getByText('No problems have been detected in the workspace.').first().waitFor();
     await picture('fixed');
     expect(existsSync(join(folder, 'docker.ran'))).toBe(false);

@@ -3,7 +3,9 @@ import { Uri, window, workspace } from 'vscode';
 import { lintDocument } from '../../app/lint/lint-document';
 import type { ProjectLint } from '../../app/lint/lint-project';
 import { isComposeName } from '../../app/lint/project-of-file';
-import type { LintFix } from '../../domain/compose/lint/lint-result';
+import { afterPatch } from '../../domain/compose/describe-start';
+import { briefCost, briefPatchCost } from '../../domain/compose/lint/cautions';
+import { type LintFix, withReasons } from '../../domain/compose/lint/lint-result';
 import type { PatchedFile } from '../../domain/compose/next-start';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
@@ -11,39 +13,59 @@ import { deepEqual } from '../../domain/util/deep-equal';
 import { isRecord } from '../../domain/util/json';
 import type { Command, CommandContext } from '../command-context';
 import { CheckedProject } from '../compose/checked-project';
+import { confirmCost, costsHere } from '../compose/confirm-cost';
 import { isComposeDocument, unsavedAmong } from '../compose/documents';
 import { editFiles, outdatedFix } from '../compose/edit-files';
 import { closePreview, showPreview } from '../compose/patch-preview';
-import { allowedFix, type OfferedEdit } from '../compose/quick-fixes';
+import { allowedFix, type OfferedEdit, whyWithheld } from '../compose/quick-fixes';
 import { type RunningProject, runningProjects } from '../compose/running-project';
+import { saveOffer } from '../compose/save-together';
 import { asEdited } from '../compose/text-changes';
 import { localize, t } from '../localize';
 import { fixFilesCommand, repairOffers } from './fix-files';
 import { inform, offerCommand } from './inform';
 import { pickUnlessSingle } from './quick-pick';
 
+const STATUS_MS = 8000;
+
 /** Opens a Compose file, and reports its project's problems and what was not checked. */
 export const checkComposeCommand: Command = async (context, [wanted]) => {
   const uri = await chooseFile(wanted);
   const name = workspace.asRelativePath(uri);
-  const { result } = lintOf(new CheckedProject(uri.fsPath, context.log));
+  const project = new CheckedProject(uri.fsPath, context.log);
+  const lint = lintOf(project);
+  const running = runningOf(context, project);
+  const reasons = project.problems.flatMap((problem) => {
+    const why = whyWithheld(project, running, problem);
+    return why ? [[problem.id, why] as const] : [];
+  });
   if (!(wanted instanceof Uri)) await window.showTextDocument(uri, { preview: false });
   const nameOf = (file: string): string => workspace.asRelativePath(file);
   await context.showReport(
     t('Check of {0}', name.replace(/.*[\\/]/, '')),
-    lintDocument(name, result, nameOf),
+    lintDocument(
+      name,
+      withReasons(lint.result, new Map(reasons)),
+      nameOf,
+      lint.upCommand(lint.choice.folder),
+    ),
   );
 };
 
 /** Makes the edit that a code action has offered. Without one, it previews the fix of all problems. */
 export const fixComposeCommand: Command = async (context, [wanted, offered]) => {
+  if (isOffered(offered) && offered.kind === 'patch') {
+    const patch = context.nextStarts.of(offered.topologyId)?.patch;
+    if (patch && briefPatchCost(patch)) await confirmCost([afterPatch(patch)]);
+    return fixFilesCommand(context, [offered.topologyId, { agreed: offered.diff }]);
+  }
   const uri = await chooseFile(wanted);
   if (isOffered(offered)) return edit(context, uri.fsPath, offered);
   const project = new CheckedProject(uri.fsPath, context.log);
   lintOf(project);
   const running = runningOf(context, project);
   const patching = running.find(({ next }) => next.patch);
-  const fix = allowedFix(project, running);
+  const fix = allowedFix(project, running, 'all');
   if (patching && (!fix || patching.isCurrentIn(uri.fsPath)))
     return fixFilesCommand(context, [patching.topologyId]);
   if (!fix)
@@ -52,7 +74,8 @@ export const fixComposeCommand: Command = async (context, [wanted, offered]) => 
       t('Nothing in {0} can be fixed automatically.', workspace.asRelativePath(uri)),
       offerCommand(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
     );
-  const { files, fixed, cautions } = fix;
+  const { files, fixed } = fix;
+  const cautions = await costsHere(context, fix);
   const apply = async (): Promise<void> => {
     await edit(context, uri.fsPath, { kind: 'all', files }, { isCautioned: true });
     await closePreview();
@@ -102,9 +125,10 @@ const textsOf = (files: readonly PatchedFile[] = []): string[][] =>
 function current(context: CommandContext, file: string, offered: OfferedEdit) {
   const project = new CheckedProject(file, context.log);
   const running = runningOf(context, project);
-  const problem = project.problems.find(({ id }) => offered.kind !== 'all' && id === offered.problemId);
-  if (!problem && offered.kind !== 'all') throw outdatedFix();
-  const fix = offered.kind === 'accept' ? undefined : allowedFix(project, running, problem);
+  const problem = project.problems.find(({ id }) => 'problemId' in offered && id === offered.problemId);
+  const scope = offered.kind === 'all' || offered.kind === 'safe' ? offered.kind : problem;
+  if (!scope) throw outdatedFix();
+  const fix = offered.kind === 'accept' ? undefined : allowedFix(project, running, scope);
   const files = offered.kind === 'accept' && problem ? project.accepting(problem) : fix?.files;
   if (!files || !deepEqual(textsOf(files), textsOf(offered.files))) throw outdatedFix();
   return { project, running, fix, files };
@@ -117,17 +141,24 @@ async function edit(
   { isCautioned = false } = {},
 ): Promise<void> {
   let now = current(context, file, offered);
+  const saving = offered.kind === 'safe' ? offered.saving : undefined;
+  const isCostly = now.fix && briefCost(now.fix);
+  if (now.fix && isCostly && !isCautioned) {
+    await confirmCost(await costsHere(context, now.fix));
+    now = current(context, file, offered);
+  }
   // Compose reads the saved files, and what they name may be a stranger's.
   const mayConfirm = context.isTrusted?.() !== false && unsavedAmong(now.project.inputs).length === 0;
-  if (offered.kind === 'all' && now.fix && mayConfirm) {
+  if (!('problemId' in offered) && !saving && now.fix && mayConfirm) {
     await confirm(lintOf(now.project), now.fix);
     now = current(context, file, offered);
   }
   const { project, running, fix, files } = now;
-  await editFiles(files);
+  await editFiles(files, project.inputs, saving);
+  tellWhetherSaved(context, files, saving !== undefined);
   if (!fix) return;
   // Without a button, a notification shows only the start of its text.
-  if (fix.cautions.length > 0 && !isCautioned)
+  if (fix.cautions.length > 0 && !isCautioned && !isCostly)
     void window.showWarningMessage(fix.cautions.map(localize).join(' '), t('OK'));
   const [repair] = running.flatMap(({ topologyId }) => repairOffers(context, topologyId, project.inputs));
   if (repair)
@@ -136,6 +167,17 @@ async function edit(
       t('The fix takes effect at the next start. The running servers are not repaired yet.'),
       repair,
     );
+}
+
+function tellWhetherSaved({ log }: CommandContext, files: readonly PatchedFile[], isSaving: boolean): void {
+  const names = files.map(({ name }) => name).join(', ');
+  const unsaved = unsavedAmong(files.map(({ path }) => path));
+  const pending = t('Changed {0}. Nothing is saved yet.', names);
+  if (unsaved.length === 0) inform(log, t('Changed and saved {0}.', names));
+  else if (isSaving) window.setStatusBarMessage(t('Applied safe Redis fixes to {0}.', names), STATUS_MS);
+  else if (unsaved.every((one) => one === window.activeTextEditor?.document))
+    window.setStatusBarMessage(pending, STATUS_MS);
+  else inform(log, pending, saveOffer(unsaved));
 }
 
 /** @throws Failure if Compose objects */

@@ -3,7 +3,7 @@ import { acceptingComments } from '../../app/lint/accept-problem';
 import { ProjectLint } from '../../app/lint/lint-project';
 import type { ProjectChoice } from '../../app/lint/project-choice';
 import { projectOfFile, seemsToHaveTopology } from '../../app/lint/project-of-file';
-import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
+import type { FixAttempt, FixScope, LintProblem } from '../../domain/compose/lint/lint-result';
 import type { PatchedFile } from '../../domain/compose/next-start';
 import { Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
@@ -24,7 +24,7 @@ export class CheckedProject {
   readonly #keys: ReadonlySet<string>;
   /** By file; undefined for one that is saved. */
   readonly #unsaved = new Map<string, string | undefined>();
-  readonly #fixes = new Map<LintProblem | undefined, LintFix | undefined>();
+  readonly #fixes = new Map<FixScope, FixAttempt>();
   readonly #comments = new Map<LintProblem, readonly PatchedFile[] | undefined>();
 
   constructor(
@@ -60,9 +60,18 @@ export class CheckedProject {
     return [...this.#keys].some((one) => one.startsWith(`${key}/`));
   }
 
-  /** For one problem, or for all; undefined if no edit helps. It costs several checks, so it is kept. */
-  fix(problem?: LintProblem): LintFix | undefined {
-    return getOrCreate(this.#fixes, problem, () => this.lint?.fix(problem));
+  /** It costs several checks, so it is kept. */
+  attempt(scope: FixScope): FixAttempt {
+    return getOrCreate(
+      this.#fixes,
+      scope,
+      () => this.lint?.attempt(scope) ?? { fix: undefined, withheld: new Map() },
+    );
+  }
+
+  /** Only the attempt shows whether an edit also reaches an application, or another project. */
+  hasSafeFix({ id, fixIsSafe }: LintProblem): boolean {
+    return fixIsSafe && this.attempt('safe').fix?.fixed.some((one) => one.id === id) === true;
   }
 
   /** The files with the comments that accept a problem; undefined if there is no place for them. */

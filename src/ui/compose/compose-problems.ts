@@ -9,6 +9,7 @@ import { filesOfStart, type NextStarts } from './next-starts';
 import { OpenProjects } from './open-projects';
 import { codeActions, FIX_ALL, type Question } from './quick-fixes';
 import { runningProjects } from './running-project';
+import { saveTogether } from './save-together';
 
 /** The pause in typing after which the files are checked, ms. */
 const PAUSE_MS = 200;
@@ -34,6 +35,7 @@ export class ComposeProblems implements Disposable {
       this.#collection,
       this.#status,
       this.#projects,
+      saveTogether(log, () => this.#showAfter(0)),
       new Disposable(() => clearTimeout(this.#timer)),
       new Disposable(starts.onChange(() => this.#show())),
       window.onDidChangeActiveTextEditor(() => this.#showAfter(0)),

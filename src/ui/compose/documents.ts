@@ -13,6 +13,9 @@ export function documentOf(file: string): TextDocument | undefined {
 export const unsavedAmong = (files: readonly string[]): TextDocument[] =>
   [...new Set(files.flatMap((file) => documentOf(file) ?? []))].filter(({ isDirty }) => isDirty);
 
+export const namesOf = (documents: readonly TextDocument[]): string =>
+  documents.map(({ uri }) => workspace.asRelativePath(uri)).join(', ');
+
 /** Each as its {@link fileKey}. VS Code keeps a document loaded for minutes after its tab was closed. */
 export function filesInTabs(): ReadonlySet<string> {
   const uris = window.tabGroups.all

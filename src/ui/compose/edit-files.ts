@@ -1,8 +1,10 @@
-import { EndOfLine, Range, TextEdit, Uri, WorkspaceEdit, workspace } from 'vscode';
+import { EndOfLine, Range, type TextDocument, TextEdit, Uri, WorkspaceEdit, workspace } from 'vscode';
 import { writePatch } from '../../app/compose/write-patch';
 import type { PatchedFile } from '../../domain/compose/next-start';
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
+import { namesOf } from './documents';
+import { hasOwnEdits, trackEdit } from './save-together';
 import { asEdited, textChanges } from './text-changes';
 
 export const outdatedFix = (): Failure =>
@@ -12,17 +14,36 @@ export const outdatedFix = (): Failure =>
 
 const hasMark = (content: string): boolean => content.startsWith('\uFEFF');
 
-/** Changes files as typing would: the edit is unsaved, and can be undone. @throws Failure if one of them has changed */
-export async function editFiles(files: readonly PatchedFile[]): Promise<void> {
+const unsavedObstacle = (documents: readonly TextDocument[]): Failure =>
+  new Failure(text('The Redis fix was not applied, because of unsaved changes in {0}', namesOf(documents)), {
+    next: text('Save them, and choose the Quick Fix.'),
+  });
+
+/**
+ * Changes files as typing would: the edit is unsaved, and can be undone.
+ * @param inputs all files of their project
+ * @param saving the `fileKey` of the file whose saving has asked for the edit
+ * @throws Failure if one of them has changed, or they could not be saved together
+ */
+export async function editFiles(
+  files: readonly PatchedFile[],
+  inputs: readonly string[],
+  saving?: string,
+): Promise<void> {
   const opened = await Promise.all(
     files.map(async (file) => ({ file, document: await workspace.openTextDocument(Uri.file(file.path)) })),
   );
+  const documents = opened.map(({ document }) => document);
+  const isSaving = ({ uri }: TextDocument): boolean => uri.toString() === saving;
+  const inUse = documents.filter((one) => !isSaving(one) && hasOwnEdits(one));
+  if (saving && inUse.length > 0) throw unsavedObstacle(inUse);
   const isEditable = opened.every(
     ({ file: { before, after }, document }) =>
       asEdited(document.getText()) === asEdited(before) && hasMark(before) === hasMark(after),
   );
   if (!isEditable) {
-    if (opened.some(({ document }) => document.isDirty)) throw outdatedFix();
+    const unsaved = documents.filter((one) => one.isDirty || isSaving(one));
+    if (unsaved.length > 0) throw unsavedObstacle(unsaved);
     // The editor shows other characters than the file has, as for comments in GBK, and saving would destroy them.
     return writePatch({ files });
   }
@@ -34,6 +55,8 @@ export async function editFiles(files: readonly PatchedFile[]): Promise<void> {
     const losesCrlf = file.before.includes('\r\n') && !file.after.includes('\r\n');
     edit.set(document.uri, losesCrlf ? [...edits, TextEdit.setEndOfLine(EndOfLine.LF)] : edits);
   }
-  // VS Code rejects the edit if a document has a later version than the one that was compared.
-  if (!(await workspace.applyEdit(edit))) throw outdatedFix();
+  await trackEdit(documents, inputs, async () => {
+    // VS Code rejects the edit if a document has a later version than the one that was compared.
+    if (!(await workspace.applyEdit(edit))) throw outdatedFix();
+  });
 }

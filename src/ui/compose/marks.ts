@@ -11,6 +11,7 @@ import { localize, t } from '../localize';
 import type { CheckedProject } from './checked-project';
 import { fileKey } from './documents';
 import type { RunningProject } from './running-project';
+import { leftBehind, notSaved } from './save-together';
 
 export const rangeOf = ({ line, column, endColumn }: Place): Range =>
   new Range(line - 1, column - 1, line - 1, endColumn - 1);
@@ -47,6 +48,13 @@ export function marksOf(projects: readonly CheckedProject[], running: readonly R
   const all = [
     ...live.map((mark) => ({ ...mark, isError: mark.isError || errors.has(spotOf(mark.rule, mark.place)) })),
     ...ofFiles.filter(({ rule, place }) => !taken.has(spotOf(rule, place))),
+    ...leftBehind().map(
+      (one): Mark => ({
+        place: { file: one.fileName, line: 1, column: 1, endColumn: 1 },
+        isError: false,
+        lines: [notSaved([one])],
+      }),
+    ),
   ];
   // Several open files, and several topologies, may be of one project.
   return groupBy(all, ({ rule, place, lines }) => `${spotOf(rule, place)} ${lines}`).map(([mark]) => mark);

@@ -2,11 +2,21 @@
  * The code actions on Compose projects. Each runs a command, which checks the files again before it edits them: VS Code
  * would apply an action's own edit to whatever text there is by then.
  */
-import { CodeAction, type CodeActionContext, CodeActionKind, type Diagnostic, type Range, Uri } from 'vscode';
-import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
+import {
+  CodeAction,
+  type CodeActionContext,
+  CodeActionKind,
+  CodeActionTriggerKind,
+  type Diagnostic,
+  type Range,
+  Uri,
+} from 'vscode';
+import { briefCost, briefPatchCost } from '../../domain/compose/lint/cautions';
+import type { FixScope, LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
 import type { PatchedFile } from '../../domain/compose/next-start';
 import type { LintRule } from '../../domain/compose/rules';
 import type { Place } from '../../domain/startup/traced';
+import { type Text, text } from '../../domain/text';
 import { groupBy } from '../../domain/util/group-by';
 import type { CommandId } from '../commands/command-ids';
 import { localize, t } from '../localize';
@@ -19,6 +29,9 @@ export const FIX_ALL = CodeActionKind.SourceFixAll.append('redisTopologyLab');
 /** What a code action has offered, with the files as it would leave them. */
 export type OfferedEdit = { readonly files: readonly PatchedFile[] } & (
   | { readonly kind: 'all' }
+  /** `saving`: the {@link fileKey} of the file whose saving has asked for it. */
+  | { readonly kind: 'safe'; readonly saving?: string | undefined }
+  | { readonly kind: 'patch'; readonly topologyId: string; readonly diff: string }
   | { readonly kind: 'one' | 'accept'; readonly problemId: string }
 );
 
@@ -36,9 +49,11 @@ export function codeActions(
   const key = uri.toString();
   const runningOf = (project: CheckedProject) => running.filter((one) => one.isOf(project));
   if (context.only?.intersects(FIX_ALL)) {
-    const project = projects.find((one) => one.problems.some(({ place }) => fileKey(place.file) === key));
-    const fix = project && allowedFix(project, runningOf(project));
-    return fix ? [fixAll(project, fix, FIX_ALL)] : [];
+    const saving = context.triggerKind === CodeActionTriggerKind.Automatic ? key : undefined;
+    return projects
+      .filter((one) => one.reads(key))
+      .flatMap((one) => fixSafe(one, runningOf(one), FIX_ALL, saving))
+      .slice(0, 1);
   }
   const isHere = ({ file, line }: Place): boolean =>
     range.start.line < line && line <= range.end.line + 1 && fileKey(file) === key;
@@ -52,9 +67,11 @@ export function codeActions(
     const isWhole = here.length > 0 && !own.some((one) => live.includes(one));
     return [
       ...here.flatMap((problem) => fixOne(project, problem, own, context)),
+      ...(here.length > 0 ? fixSafe(project, own) : []),
       ...(isWhole ? fixWhole(project, own) : []),
     ];
   });
+  actions.sort((a, b) => Number(b.isPreferred === true) - Number(a.isPreferred === true));
   const accepting = projects.flatMap((project) =>
     project.problems.filter(({ place }) => isHere(place)).flatMap((one) => accept(project, one)),
   );
@@ -67,11 +84,25 @@ export function codeActions(
 export function allowedFix(
   project: CheckedProject,
   running: readonly RunningProject[],
-  problem?: LintProblem,
+  scope: FixScope,
 ): LintFix | undefined {
-  const fix = project.fix(problem);
+  const { fix } = project.attempt(scope);
   return fix && running.every((one) => one.allows(fix)) ? fix : undefined;
 }
+
+/** Why a problem has no Quick Fix, although one was tried. */
+export function whyWithheld(
+  project: CheckedProject,
+  running: readonly RunningProject[],
+  problem: LintProblem,
+): Text | undefined {
+  if (!problem.mayBeFixed) return undefined;
+  const { fix, withheld } = project.attempt(problem);
+  return fix ? running.flatMap((one) => one.objectionTo(fix) ?? [])[0] : withheld.get(problem.id);
+}
+
+const withCost = (title: string, cost: Text | undefined): string =>
+  cost ? t('{0} ({1})', title, cost) : title;
 
 function action(
   title: string,
@@ -101,28 +132,42 @@ function fixOne(
   context: CodeActionContext,
 ): CodeAction[] {
   if (!problem.mayBeFixed) return [];
-  const fix = project.fix(problem);
-  if (fix && !allowedFix(project, running, problem)) return [];
+  const fix = allowedFix(project, running, problem);
   // That no edit is possible shows only now, so the problem's message does not have the cure.
-  if (!fix)
-    return [
-      action(t('Show how to fix {0} by hand', problem.rule), 'redisTopologyLab.checkCompose', [
-        Uri.file(project.file),
-      ]),
-    ];
-  const offered = editing(localize(fix.title), project, {
+  if (!fix) {
+    const title = whyWithheld(project, running, problem)
+      ? t('Show why {0} is not fixed automatically', problem.rule)
+      : t('Show how to fix {0} by hand', problem.rule);
+    return [action(title, 'redisTopologyLab.checkCompose', [Uri.file(project.file)])];
+  }
+  const doubt = problem.fixIsSafe ? text('may affect other services') : text('may not be needed');
+  const cost = briefCost(fix) ?? (project.hasSafeFix(problem) ? undefined : doubt);
+  const offered = editing(withCost(localize(fix.title), cost), project, {
     kind: 'one',
     problemId: problem.id,
     files: fix.files,
   });
-  return [Object.assign(offered, { diagnostics: marksFor(problem.rule, context), isPreferred: true })];
+  return [Object.assign(offered, { diagnostics: marksFor(problem.rule, context), isPreferred: !cost })];
 }
 
-const fixAll = (project: CheckedProject, { files }: LintFix, kind?: CodeActionKind): CodeAction =>
-  editing(t('Fix all Redis problems'), project, { kind: 'all', files }, kind);
+function fixSafe(
+  project: CheckedProject,
+  running: readonly RunningProject[],
+  kind?: CodeActionKind,
+  saving?: string,
+): CodeAction[] {
+  const fix = project.problems.some(({ fixIsSafe }) => fixIsSafe) && allowedFix(project, running, 'safe');
+  if (!fix || briefCost(fix)) return [];
+  return [
+    editing(t('Apply all safe Redis fixes'), project, { kind: 'safe', files: fix.files, saving }, kind),
+  ];
+}
+
+const fixAll = (project: CheckedProject, fix: LintFix): CodeAction =>
+  editing(withCost(t('Fix all Redis problems'), briefCost(fix)), project, { kind: 'all', files: fix.files });
 
 function fixWhole(project: CheckedProject, running: readonly RunningProject[]): CodeAction[] {
-  const fix = allowedFix(project, running);
+  const fix = allowedFix(project, running, 'all');
   if (fix) return [fixAll(project, fix), editing(t('Preview all Redis fixes'), project)];
   return running.filter(({ next }) => next.patch).map(previewPatch);
 }
@@ -130,18 +175,21 @@ function fixWhole(project: CheckedProject, running: readonly RunningProject[]): 
 const previewPatch = ({ topologyId }: RunningProject): CodeAction =>
   action(t('Preview all Redis fixes'), 'redisTopologyLab.fixFiles', [topologyId]);
 
-const patchActions = (running: RunningProject): CodeAction[] => [
-  action(t('Fix all Redis problems'), 'redisTopologyLab.fixFiles', [
-    running.topologyId,
-    { agreed: running.next.patch?.diff },
-  ]),
-  previewPatch(running),
-];
+function patchActions(running: RunningProject): CodeAction[] {
+  const {
+    topologyId,
+    next: { patch },
+  } = running;
+  if (!patch) return [previewPatch(running)];
+  const offered: OfferedEdit = { kind: 'patch', topologyId, diff: patch.diff, files: patch.files };
+  const title = withCost(t('Fix all Redis problems'), briefPatchCost(patch));
+  return [action(title, 'redisTopologyLab.fixCompose', [undefined, offered]), previewPatch(running)];
+}
 
 /** Without diagnostics, with which VS Code would list it before Fix All. */
 function accept(project: CheckedProject, problem: LintProblem): CodeAction[] {
   const files = project.accepting(problem);
   if (!files) return [];
-  const title = t('Accept {0} for {1} with a comment', problem.rule, problem.services.join(', '));
+  const title = t('Ignore {0} for {1}', problem.rule, problem.services.join(', '));
   return [editing(title, project, { kind: 'accept', problemId: problem.id, files })];
 }

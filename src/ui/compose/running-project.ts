@@ -3,6 +3,7 @@ import type { LintFix } from '../../domain/compose/lint/lint-result';
 import type { NextStart, StartProblem } from '../../domain/compose/next-start';
 import type { LintRule } from '../../domain/compose/rules';
 import type { Finding } from '../../domain/diagnosis/rule';
+import { joinTexts, type Text, text } from '../../domain/text';
 import { oncePer } from '../../domain/util/cache';
 import type { CheckedProject } from './checked-project';
 import { fileKey, unsavedAmong } from './documents';
@@ -57,9 +58,34 @@ export class RunningProject {
     // The files' master may not be the one that has the data.
     const isPatchedToo = problems.some((one) => one.losesData || fixed.some(({ rule }) => rule === one.rule));
     if (!patch || !isPatchedToo) return true;
+    // Where the patch gives the present master a fixed address, that master's name leads to the same roles.
+    const isHarmless = !problems.some(({ losesData }) => losesData) && !fixed.some(({ risk }) => risk);
+    const [master, ...others] = patch.dataKeeping.filter(({ isMaster }) => isMaster);
+    const byName =
+      isHarmless && master && others.length === 0
+        ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
+        : [];
     return files.every((file) =>
-      patch.files.some((whole) => fileKey(whole.path) === fileKey(file.path) && isPartOf(file, whole)),
+      isPartOf(
+        file,
+        patch.files.find(({ path }) => fileKey(path) === fileKey(file.path)),
+        byName,
+      ),
     );
+  }
+
+  /** Why it does not allow a fix. */
+  objectionTo(fix: LintFix): Text | undefined {
+    if (this.allows(fix)) return undefined;
+    const [refusal] = fix.fixed.flatMap(({ rule }) => this.refusalOf(rule) ?? []);
+    return refusal
+      ? text(
+          'This is not fixed, because of the project’s containers: {0}',
+          joinTexts(refusal.byHand, ' ') ?? refusal.what,
+        )
+      : text(
+          'This is not fixed from the files alone, because the running servers need another edit. Preview all Redis fixes to see it.',
+        );
   }
 }
 

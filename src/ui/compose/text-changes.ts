@@ -76,8 +76,14 @@ function gainsOf({ before, after }: Versions): Map<string, number> {
   return gains;
 }
 
-/** Whether a larger change adds and removes all the words that a smaller one does. They may start from different texts. */
-export function isPartOf(part: Versions, whole: Versions): boolean {
-  const theirs = gainsOf(whole);
-  return [...gainsOf(part)].every(([word, gain]) => gain === 0 || (theirs.get(word) ?? 0) / gain >= 1);
+/**
+ * Whether a larger change adds and removes all the words that a smaller one does. They may start from different texts.
+ * @param extra words that the smaller one alone may add
+ */
+export function isPartOf(part: Versions, whole: Versions | undefined, extra: readonly string[]): boolean {
+  const theirs = whole && gainsOf(whole);
+  return [...gainsOf(part)].every(
+    ([word, gain]) =>
+      gain === 0 || (gain > 0 && extra.includes(word)) || (theirs?.get(word) ?? 0) / gain >= 1,
+  );
 }

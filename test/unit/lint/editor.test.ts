@@ -7,7 +7,7 @@ import { RunningProject } from '../../../src/ui/compose/running-project';
 import { changedLineNear, type TextPosition, textChanges } from '../../../src/ui/compose/text-changes';
 import { nextStart } from '../compose/project';
 import { Folder } from './folder';
-import { compose, linterOf, server } from './project';
+import { compose, linterOf, SENTINEL, server } from './project';
 
 describe('the edits of a fix', () => {
   test('replace only the words that differ, counted without a byte order mark', () => {
@@ -73,6 +73,37 @@ describe('a fix from the files, for a project that runs', () => {
       r2: saving('r2', '--replicaof localhost 6379'),
     });
     expect(isAllowed(three, { master: 'stopped', r1: 'master', r2: 'replica' })).toBe(false);
+  });
+
+  test('says why it is withheld', () => {
+    const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
+    const fix = linterOf(LOST).fix();
+    const why = fix && new RunningProject('t', { next, findings: [] }).objectionTo(fix);
+    expect(why && render(why)).toMatch(/not fixed.*containers.*data of its own/);
+  });
+
+  test('may name the present master, to which the patch gives a fixed address', () => {
+    const files = {
+      'compose.yaml': compose({
+        master: server(''),
+        r1: server('--replicaof localhost 6379'),
+        s1: SENTINEL,
+        s2: SENTINEL,
+        s3: SENTINEL,
+      }),
+      's.conf': 'sentinel monitor main 127.0.0.1 6379 2\n',
+    };
+    const next = nextStart(files, {
+      master: 'master',
+      r1: { role: 'unlinked', keys: 0 },
+      s1: 'sentinel',
+      s2: 'sentinel',
+      s3: 'sentinel',
+    });
+    const fix = linterOf(files).fix('safe');
+    expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
+    expect(fix?.diff).toContain('replicaof master');
+    expect(fix && new RunningProject('t', { next, findings: [] }).allows(fix)).toBe(true);
   });
 
   test('is explained by the patch’s edits', () => {

@@ -1,14 +1,59 @@
 /** What the owner of a project has to know before it starts with a fix. */
 
 import { versionInTag } from '../../images/version-in-tag';
-import { type Text, text } from '../../text';
+import { render, type Text, type TextArg, text } from '../../text';
 import { deepEqual } from '../../util/deep-equal';
+import { groupBy } from '../../util/group-by';
 import { keyOf, namesOf } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
 import type { Cured } from '../cure';
+import type { Patch } from '../next-start';
 import { settingOf } from '../read/service-start';
 import { isServer, memberOf, type Setup } from '../setup';
 import { endangeredBy } from './fix-risk';
+import type { LintFix } from './lint-result';
+
+const lossOfKeys = (names: TextArg): Text =>
+  text(
+    'If {0} has saved keys of its own, it loses them once it replicates its master. Back them up before the next start.',
+    names,
+  );
+const ONE_COPY = text('With its fixed subnet, only one copy of the project can run at a time.');
+const DOWN = text(
+  'If the project has containers, the new subnet needs “docker compose down”. Only keys in a named volume or a mounted folder survive that.',
+);
+
+/** The risks of problems that these cautions say too, for the whole fix. */
+const KEYS_RISK = text('With this fix, {0} would lose any saved keys that the master does not have.', '');
+const SUBNET_RISK = text(
+  'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
+);
+
+export const needsDown = ({ key }: Text): boolean => key === DOWN.key;
+const losesKeys = ({ key }: Text): boolean => key === lossOfKeys('').key || key === KEYS_RISK.key;
+
+/** The cautions of a fix and the risks of its problems, each said once. */
+export function costsOf({ fixed, cautions }: LintFix): Text[] {
+  const isSaid = (risk: Text): boolean =>
+    losesKeys(risk) ? cautions.some(losesKeys) : risk.key === SUBNET_RISK.key && cautions.some(needsDown);
+  const risks = fixed.flatMap(({ risk }) => (risk && !isSaid(risk) ? [risk] : []));
+  return groupBy([...cautions, ...risks], (one) => render(one)).map(([one]) => one);
+}
+
+/** The greatest cost of a fix in a few words. Undefined if there is none that the user has to agree to. */
+export function briefCost(fix: LintFix): Text | undefined {
+  const costs = costsOf(fix);
+  if (costs.some(losesKeys)) return text('may delete keys');
+  if (costs.some(needsDown)) return text('adds a subnet');
+  return fix.fixed.some(({ risk }) => risk) ? text('needs your review') : undefined;
+}
+
+/** The same for the patch of a running project. */
+export function briefPatchCost({ review, diff }: Patch): Text | undefined {
+  if (review?.steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0))
+    return text('may delete keys');
+  return /^\+.*\bsubnet"?:/m.test(diff) ? text('adds a subnet') : undefined;
+}
 
 export function cautionsOf(before: StartCheck, original: Setup, { draft, check, solved }: Cured): Text[] {
   const { members, projects } = draft.setup;
@@ -25,13 +70,7 @@ export function cautionsOf(before: StartCheck, original: Setup, { draft, check, 
     ),
   );
   const cautions: Text[] = [];
-  if (connected.length > 0)
-    cautions.push(
-      text(
-        'If {0} has saved keys of its own, it loses them once it replicates its master. Back them up before the next start.',
-        namesOf(connected),
-      ),
-    );
+  if (connected.length > 0) cautions.push(lossOfKeys(namesOf(connected)));
   if (isBuiltIn)
     cautions.push(text('If an image contains a changed file, start with “docker compose up --build”.'));
   if (
@@ -42,12 +81,6 @@ export function cautionsOf(before: StartCheck, original: Setup, { draft, check, 
     cautions.push(
       text('Run “docker compose pull” first. An old image with the same tag may reject the new setting.'),
     );
-  if (!deepEqual(projects[0]?.networks, original.projects[0]?.networks))
-    cautions.push(
-      text('With its fixed subnet, only one copy of the project can run at a time.'),
-      text(
-        'If the project has containers, the new subnet needs “docker compose down”. Only keys in a named volume or a mounted folder survive that.',
-      ),
-    );
+  if (!deepEqual(projects[0]?.networks, original.projects[0]?.networks)) cautions.push(ONE_COPY, DOWN);
   return cautions;
 }

@@ -97,7 +97,7 @@ describe('the linter', () => {
   });
 
   it('names the cost of a fix that may delete keys, and neither prefers it nor offers it on save @long', async () => {
-    const { files } = await openBroken(`${BROKEN}    volumes: [./data:/data]\n`);
+    const { files } = await openBroken(BROKEN.replace('6379', '6379 --replica-read-only no'));
     const [first] = await files.actions();
     assert.equal(first?.title, 'Set “replicaof master 6379” (may delete keys)');
     assert.ok(!first.isPreferred);

@@ -93,13 +93,17 @@ describe('a fix from the files, for a project that runs', () => {
       }),
       's.conf': 'sentinel monitor main 127.0.0.1 6379 2\n',
     };
-    const next = nextStart(files, {
-      master: 'master',
-      r1: { role: 'unlinked', keys: 0 },
-      s1: 'sentinel',
-      s2: 'sentinel',
-      s3: 'sentinel',
-    });
+    const next = nextStart(
+      files,
+      {
+        master: 'master',
+        r1: { role: 'unlinked', keys: 0 },
+        s1: 'sentinel',
+        s2: 'sentinel',
+        s3: 'sentinel',
+      },
+      { doLookupsBlock: 'unknown' },
+    );
     const fix = linterOf(files).fix('safe');
     expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
     expect(fix?.diff).toContain('replicaof master');

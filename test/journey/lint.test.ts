@@ -125,23 +125,23 @@ journey(
     const file = await openBrokenFile(me, unresolved);
     const conf = (): string => readFileSync(join(file, '../sentinel.conf'), 'utf8');
     await workbench.tab('compose.yaml').dblclick();
-    await page.keyboard.press('ControlOrMeta+End');
-    await page.keyboard.insertText('# typed');
+    await page.keyboard.press('ControlOrMeta+Home');
+    await page.keyboard.insertText('# typed\n');
+    await problemRows(workbench, 'master-address').filter({ hasText: 'Ln 14' }).waitFor();
     await page.keyboard.press('ControlOrMeta+S');
     await workbench.notification('Also saved sentinel.conf').waitFor();
     await expect.poll(() => page.locator('.tab.dirty').count(), { timeout: 30_000 }).toBe(0);
     await picture('saved');
     expect(conf()).toContain('resolve-hostnames yes');
     expect(conf()).toContain('monitor main master 6379 4');
-    expect(readFileSync(file, 'utf8')).toMatch(/--replicaof master 6379.*# typed$/s);
+    expect(readFileSync(file, 'utf8')).toMatch(/^# typed.*--replicaof master 6379/s);
     expect(readFileSync(file, 'utf8')).not.toContain('subnet');
 
     await page.keyboard.press('ControlOrMeta+Z');
-    await page.getByRole('button', { name: 'Undo in 2 Files' }).click();
     await problemRows(workbench, 'sentinel-resolve-hostnames').waitFor();
     await workbench.runCommand('File: Save without Formatting');
     await expect.poll(conf, { timeout: 30_000 }).toBe(unresolved);
-    expect(readFileSync(file, 'utf8')).toBe(`${COMPOSE}# typed`);
+    expect(readFileSync(file, 'utf8')).toBe(`# typed\n${COMPOSE}`);
   },
   { env, container: 'Explorer', settings: { 'editor.codeActionsOnSave': { 'source.fixAll': 'explicit' } } },
 );

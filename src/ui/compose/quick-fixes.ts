@@ -23,6 +23,7 @@ import { localize, t } from '../localize';
 import type { CheckedProject } from './checked-project';
 import { fileKey } from './documents';
 import type { RunningProject } from './running-project';
+import { isSavedAlong } from './save-together';
 
 export const FIX_ALL = CodeActionKind.SourceFixAll.append('redisTopologyLab');
 
@@ -49,6 +50,7 @@ export function codeActions(
   const key = uri.toString();
   const runningOf = (project: CheckedProject) => running.filter((one) => one.isOf(project));
   if (context.only?.intersects(FIX_ALL)) {
+    if (isSavedAlong(key)) return [];
     const saving = context.triggerKind === CodeActionTriggerKind.Automatic ? key : undefined;
     return projects
       .filter((one) => one.reads(key))

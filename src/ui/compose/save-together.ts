@@ -23,6 +23,10 @@ const fixedFiles = new Map<TextDocument, FixedFile>();
 export const hasOwnEdits = (document: TextDocument): boolean =>
   document.isDirty && !fixedFiles.get(document)?.texts.includes(document.getText());
 
+/** Such a save must not start a fix of its own, which would bring back one that was undone. */
+export const isSavedAlong = (key: string): boolean =>
+  [...fixedFiles].some(([{ uri }, { state }]) => state === 'saving' && uri.toString() === key);
+
 /** The fixed files that are unsaved, although another file of their project has been saved. */
 export const leftBehind = (): TextDocument[] =>
   [...fixedFiles].flatMap(([one, { state }]) => (one.isDirty && state === 'leftBehind' ? [one] : []));

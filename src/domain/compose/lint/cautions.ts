@@ -10,7 +10,7 @@ import type { Cured } from '../cure';
 import type { Patch } from '../next-start';
 import { settingOf } from '../read/service-start';
 import { isServer, memberOf, type Setup } from '../setup';
-import { endangeredBy } from './fix-risk';
+import { endangeredBy, keysRisk, SUBNET_RISK } from './fix-risk';
 import type { LintFix } from './lint-result';
 
 const lossOfKeys = (names: TextArg): Text =>
@@ -23,14 +23,8 @@ const DOWN = text(
   'If the project has containers, the new subnet needs “docker compose down”. Only keys in a named volume or a mounted folder survive that.',
 );
 
-/** The risks of problems that these cautions say too, for the whole fix. */
-const KEYS_RISK = text('With this fix, {0} would lose any saved keys that the master does not have.', '');
-const SUBNET_RISK = text(
-  'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
-);
-
 export const needsDown = ({ key }: Text): boolean => key === DOWN.key;
-const losesKeys = ({ key }: Text): boolean => key === lossOfKeys('').key || key === KEYS_RISK.key;
+const losesKeys = ({ key }: Text): boolean => key === lossOfKeys('').key || key === keysRisk('').key;
 
 /** The cautions of a fix and the risks of its problems, each said once. */
 export function costsOf({ fixed, cautions }: LintFix): Text[] {

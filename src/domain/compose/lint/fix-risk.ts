@@ -44,6 +44,13 @@ const IN_PLACE: readonly LintRule[] = [
 /** The rules whose fix may turn a server that has run as a master into a replica, or give it other files. */
 const NEW_ROLE: readonly LintRule[] = ['missing-replicaof', 'missing-file', 'unused-config', 'line-break'];
 
+export const keysRisk = (names: string): Text =>
+  text('With this fix, {0} would lose any saved keys that the master does not have.', names);
+
+export const SUBNET_RISK = text(
+  'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
+);
+
 const isSentinel = (member: Member): boolean => isServer(member) && member.start.isSentinel;
 
 function mayHaveOwnKeys(member: Member): boolean {
@@ -84,15 +91,8 @@ export function riskOf(problem: Problem, groups: readonly Group[], setup: Setup)
   const endangered = endangeredBy(problem, groups);
   const addsKey = (key: string): boolean =>
     changes.some((one) => one.kind === 'key' && one.path.includes(key));
-  if (endangered.length > 0)
-    return text(
-      'With this fix, {0} would lose any saved keys that the master does not have.',
-      namesOf(endangered),
-    );
-  if (addsKey('ipam'))
-    return text(
-      'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
-    );
+  if (endangered.length > 0) return keysRisk(namesOf(endangered));
+  if (addsKey('ipam')) return SUBNET_RISK;
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
   if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
   if (problem.risk) return problem.risk;

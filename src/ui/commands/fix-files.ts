@@ -7,6 +7,7 @@ import {
   startCaveat,
   startObstacle,
 } from '../../domain/compose/describe-start';
+import { briefPatchCost } from '../../domain/compose/lint/cautions';
 import type { NextStart, Patch } from '../../domain/compose/next-start';
 import { repairableFindings } from '../../domain/diagnosis/rule';
 import { Cancelled, Failure } from '../../domain/failure';
@@ -65,7 +66,7 @@ const preview = (context: CommandContext, topologyId: string, next: NextStart, p
     reasons: next.problems
       .filter(({ isPatched }) => isPatched)
       .map(({ rule, what, places: [place], edits = [] }) => ({ rule, what, place, cure: edits })),
-    cautions: [patchCaveat(patch) ?? []].flat(),
+    cautions: [briefPatchCost(patch) ? afterPatch(patch) : (patchCaveat(patch) ?? [])].flat(),
     apply: () => apply(context, topologyId, next, patch),
   });
 

@@ -71,7 +71,7 @@ describe('the tree', function () {
   });
 
   it('tells in a tooltip where a node runs', () => {
-    const { tooltip } = row(replica());
+    const { tooltip } = api.view.tree.resolveTreeItem(row(replica()), replica());
     const told = typeof tooltip === 'object' ? tooltip.value : '';
     for (const one of ['Container id', 'Container address', 'Published port', 'redis\\:8\\.0', 'Server']) {
       assert.ok(told.includes(one), `${one} is missing in ${told}`);

@@ -32,7 +32,7 @@ journey(
     await assertHealthyRows(workbench, name, 3);
     const [, master, ...replicas] = await rowsOf(workbench, name);
     expect(master).toMatch(/, healthy, master$/);
-    for (const replica of replicas) expect(replica).toMatch(/, healthy, replica of .* · lag \d+ B$/);
+    for (const replica of replicas) expect(replica).toMatch(/, healthy, replica of \S+$/);
     await picture('5-ready');
 
     await workbench.answerNotification(`${name} is ready.`, 'Open Dashboard');

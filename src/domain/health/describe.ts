@@ -16,7 +16,7 @@ import { outageOf } from './outage';
 import { seriousIn } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
-export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot): Text {
+export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { withLag = true } = {}): Text {
   const health = nodeHealth(node, snapshot);
   const role = observedRole(node);
   const said = peerReportOn(node, snapshot);
@@ -28,7 +28,7 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot): Te
   const master = masterOf(node, snapshot);
   const of = master?.name ?? masterAddress(node);
   if (health.level !== 'ok') return text('replica of {0} · {1}', of, health.sentence);
-  const lag = lagBytes(node, snapshot);
+  const lag = withLag ? lagBytes(node, snapshot) : undefined;
   return lag === undefined
     ? text('replica of {0}', of)
     : text('replica of {0} · lag {1}', of, formatBytes(lag));

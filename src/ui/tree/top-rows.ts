@@ -42,10 +42,11 @@ function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topolog
       description,
       level: problem ? 'error' : undefined,
       icon: 'symbol-namespace',
-      tooltip: markdownTable(name, [
-        [t('Kubernetes context'), entry.context],
-        [t('State'), problem && failureSentence(problem)],
-      ]),
+      tooltip: () =>
+        markdownTable(name, [
+          [t('Kubernetes context'), entry.context],
+          [t('State'), problem && failureSentence(problem)],
+        ]),
       context: 'namespace dismissible',
       spoken: [name, t('Kubernetes namespace'), description].join(', '),
       open: true,
@@ -167,7 +168,7 @@ function engineRow(engine: ShownEngine, topologies: readonly Row[], others: read
       description,
       level,
       icon: 'server',
-      tooltip:
+      tooltip: () =>
         status.kind === 'unavailable'
           ? escapeMarkdown(failureSentence(status.failure))
           : markdownTable(label, [
@@ -211,7 +212,7 @@ function engineLostRow(engineName: string, failure: Failure, level: Level = 'err
       label: t('{0} is not responding', engineName),
       description,
       level,
-      tooltip: escapeMarkdown(failureSentence(failure)),
+      tooltip: () => escapeMarkdown(failureSentence(failure)),
       context: 'message',
       spoken: description,
       open: false,
@@ -255,11 +256,12 @@ function savedRow(sessionId: string, backup: Backup): Row {
       description,
       level: undefined,
       icon: 'database',
-      tooltip: markdownTable(backup.name, [
-        [t('Saved'), at],
-        [t('Server'), backup.server],
-        [t('Size'), formatBytes(totalBytes(backup))],
-      ]),
+      tooltip: () =>
+        markdownTable(backup.name, [
+          [t('Saved'), at],
+          [t('Server'), backup.server],
+          [t('Size'), formatBytes(totalBytes(backup))],
+        ]),
       context: 'saved',
       spoken: [backup.name, description, at].join(', '),
       open: false,

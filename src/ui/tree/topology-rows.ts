@@ -57,8 +57,8 @@ interface RowView {
   readonly description: string | undefined;
   /** Undefined for groups, which have no health of their own. */
   readonly level: Level | undefined;
-  /** Markdown; text from servers and engines is escaped. */
-  readonly tooltip: string | undefined;
+  /** Markdown; text from servers and engines is escaped. It is worked out when the mouse rests on the row. */
+  readonly tooltip: (() => string) | undefined;
   /** The row's type and possible actions, as words that the manifest's when clauses match. */
   readonly context: string;
   /** The label for screen readers. */
@@ -114,7 +114,7 @@ function decorated(row: Row, findings: readonly Finding[]): Row {
       ...view,
       level,
       description: brief ? localize(brief) : view.description,
-      tooltip: withFindings(view.tooltip ?? '', related),
+      tooltip: () => withFindings(view.tooltip?.() ?? '', related),
       spoken: [view.spoken.replace(`, ${healthWord(own)},`, `, ${healthWord(level)},`), ...said].join(', '),
     },
     children,
@@ -177,7 +177,8 @@ function nodeRow(
   topology: TopologySnapshot,
   children: readonly Row[] = [],
 ): Row {
-  const whole = localize(describeNode(node, topology));
+  // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
+  const whole = localize(describeNode(node, topology, { withLag: false }));
   const short = describeInRow(node);
   const can = nodeCapabilities(kind, node, topology);
   const { level } = healthDuring(outageIn(topology), node, topology);
@@ -190,7 +191,7 @@ function nodeRow(
       level,
       ...exerciseIcon(level, topology),
       ...(isUnasked(node) && { icon: 'question' }),
-      tooltip: nodeTooltip(node, topology),
+      tooltip: () => nodeTooltip(node, topology),
       context: can.join(' '),
       spoken: [
         node.name,
@@ -339,21 +340,25 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
       description: [...marks, localize(describeTopologyInRow(topology, level, findings))].join(' · '),
       level,
       ...exerciseIcon(level, topology),
-      tooltip: withFindings(
-        markdownTable(topology.name, [
-          [t('State'), health],
-          [t('Shape'), shape],
-          [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
-          [t('Image'), images.filter((image) => image !== '').join(', ')],
-          [
-            t('Created by'),
-            topology.origin === 'discovered' ? t('someone else; discovered on this engine') : undefined,
-          ],
-          [t('TLS'), tlsWords(topology)],
-          [t('Network'), topology.nodes.find((node) => node.container?.networkName)?.container?.networkName],
-        ]),
-        findings,
-      ),
+      tooltip: () =>
+        withFindings(
+          markdownTable(topology.name, [
+            [t('State'), health],
+            [t('Shape'), shape],
+            [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
+            [t('Image'), images.filter((image) => image !== '').join(', ')],
+            [
+              t('Created by'),
+              topology.origin === 'discovered' ? t('someone else; discovered on this engine') : undefined,
+            ],
+            [t('TLS'), tlsWords(topology)],
+            [
+              t('Network'),
+              topology.nodes.find((node) => node.container?.networkName)?.container?.networkName,
+            ],
+          ]),
+          findings,
+        ),
       context: [
         'topology',
         topology.shape,

@@ -15,8 +15,14 @@ import { RowClicks } from './row-clicks';
 import { topRows } from './top-rows';
 import type { Row } from './topology-rows';
 
-/** Delay before changes are shown, ms: at most five updates a second, however often nodes answer. */
-const QUIET_MS = 200;
+/** One event, such as a kill, is reported in several changes that follow each other at once. ms */
+const GATHER_MS = 10;
+
+/**
+ * VS Code passes a change on at once only if none came in the 200 ms before it. Otherwise it waits for such a pause, which
+ * steady changes would never leave (`extHostTreeViews.ts`). ms
+ */
+const PAUSE_MS = 210;
 
 /** The rows for the engines' stores, by id. Tells VS Code only about rows that changed. */
 export class TopologyTree implements TreeDataProvider<string>, Disposable {
@@ -39,7 +45,10 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
    */
   readonly #itemIds = new Map<string, string>();
   readonly #clicks = new RowClicks((id) => this.#click(id));
+  /** The tooltips that VS Code has asked for. It keeps each until its row is sent again. */
+  readonly #tooltips = new Map<string, string>();
   #updates = 0;
+  #sentAt = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(sessions: EngineSessions) {
@@ -61,8 +70,18 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     const row = this.#rows.get(id);
     // The row has been removed; VS Code was told, but had already asked for it.
     if (!row) return new TreeItem('');
+    this.#tooltips.delete(id);
     const item = treeItem(row, this.#itemIds.get(id) ?? id);
     if (row.view.click) item.command = { title: row.view.click.title, command: this.#clicks.commandOf(id) };
+    return item;
+  }
+
+  resolveTreeItem(item: TreeItem, id: string): TreeItem {
+    const tooltip = this.#rows.get(id)?.view.tooltip?.();
+    if (tooltip === undefined) return item;
+    this.#tooltips.set(id, tooltip);
+    // Neither trusted nor HTML: text from servers must not run commands or load anything.
+    item.tooltip = new MarkdownString(tooltip);
     return item;
   }
 
@@ -83,10 +102,11 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   }
 
   #soon(): void {
+    const delay = Math.max(GATHER_MS, this.#sentAt + PAUSE_MS - performance.now());
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#update();
-    }, QUIET_MS);
+    }, delay);
   }
 
   #update(): void {
@@ -98,14 +118,26 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     this.#updates++;
     for (const id of this.#itemIds.keys()) if (!this.#rows.has(id)) this.#itemIds.delete(id);
     for (const id of parents) this.#itemIds.set(id, `${id}#${this.#updates}`);
-    const difference = treeDifference(top, this.#top);
-    if (difference === 'all') this.#changes.fire(undefined);
-    else if (difference.length > 0) this.#changes.fire([...difference]);
+    this.#send(treeDifference(top, this.#top));
     const moved = [...parentOf.keys()].filter(
       (id) => this.#rows.has(id) && this.getParent(id) !== parentOf.get(id),
     );
     const displaced = [...parents, ...moved];
     if (displaced.length > 0) this.#displaced.fire(displaced);
+  }
+
+  #send(difference: Difference): void {
+    const outdated = [...this.#tooltips].flatMap(([id, shown]) =>
+      this.#rows.get(id)?.view.tooltip?.() === shown ? [] : id,
+    );
+    for (const id of outdated) this.#tooltips.delete(id);
+    const ids =
+      difference === 'all'
+        ? undefined
+        : [...new Set([...difference, ...outdated.filter((id) => this.#rows.has(id))])];
+    if (ids?.length === 0) return;
+    this.#changes.fire(ids);
+    this.#sentAt = performance.now();
   }
 
   #setTop(top: readonly Row[]): void {
@@ -174,8 +206,7 @@ function treeItem({ view, children }: Row, itemId: string): TreeItem {
   // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
   item.iconPath =
     view.level === undefined ? new ThemeIcon(view.icon ?? 'eye') : healthIcon(view.level, view.icon);
-  // Neither trusted nor HTML: text from servers must not run commands or load anything.
-  if (view.tooltip !== undefined) item.tooltip = new MarkdownString(view.tooltip);
+
   return item;
 }
 

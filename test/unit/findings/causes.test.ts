@@ -66,6 +66,6 @@ test('the tree and the health quote an unknown fatal line as text, and count its
   expect(render(diagnosedHealth(topology, found).sentence)).toBe('n0 exited: [sealed]');
   expect(render(describeTopologyInRow(replication(), 'error', found))).toBe('1 finding');
   const row = topologyRow(topology, found);
-  expect(row.view.tooltip).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');
+  expect(row.view.tooltip?.()).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');
   expect(row.children[0]?.children[0]?.view.description).toBe('exited: [sealed]');
 });

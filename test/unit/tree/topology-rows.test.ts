@@ -39,7 +39,7 @@ test('a topology that is left for reuse says so first, and what happens to its d
   const { view } = topologyRow({ ...replication(), temporary: 'reusable' });
   expect(view.description).toBe('left for reuse · Replication · 3 nodes');
   expect(view.spoken).toContain('left for reuse');
-  expect(view.tooltip).toContain('The next run may delete this topology’s data');
+  expect(view.tooltip?.()).toContain('The next run may delete this topology’s data');
 });
 
 const writable = answering(replicaWith(0, { readOnly: false }));

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { TopologyTree } from '../../../src/ui/tree/topology-tree';
 import { executed, registered } from '../../fixtures/offline/fake-vscode';
@@ -42,4 +42,54 @@ test('a row is new to VS Code when it gets its first children, and only then', a
   expect([alone, parent]).not.toContain(await idAmong(head, observed(1, replica(0))));
   tree.dispose();
   sessions.dispose();
+});
+
+function watchedTree(...first: NodeSnapshot[]) {
+  vi.useFakeTimers();
+  const sessions = sessionsWith();
+  const show = (...nodes: NodeSnapshot[]) => put(sessions.main, topology('replication', nodes));
+  show(...first);
+  const tree = new TopologyTree(sessions);
+  const sent: number[] = [];
+  const began = performance.now();
+  tree.onDidChangeTreeData(() => sent.push(performance.now() - began));
+  onTestFinished(() => {
+    tree.dispose();
+    sessions.dispose();
+    vi.useRealTimers();
+  });
+  return { tree, sent, show };
+}
+
+test('a change is sent at once, and the next only when VS Code would not hold it back', () => {
+  const { sent, show } = watchedTree(observed(0, master()));
+  show(observed(0, master()), observed(1, replica(0)));
+  vi.advanceTimersByTime(50);
+  show(observed(0, master()));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual([10, 220]);
+});
+
+test('writes send no row', () => {
+  const at = (offset: number) => [observed(0, master(offset, [[1, 1]])), observed(1, replica(0))];
+  const { sent, show } = watchedTree(...at(1000));
+  show(...at(1500));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual([]);
+});
+
+test('a tooltip is worked out on request, and only then is its row sent to renew it', () => {
+  const withImage = (image: string) => observed(0, master(), { container: { image } });
+  const { tree, sent, show } = watchedTree(withImage('first'));
+  const { id } = withImage('');
+  expect(tree.getTreeItem(id).tooltip).toBeUndefined();
+  show(withImage('second'));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual([]);
+  expect(tree.resolveTreeItem(tree.getTreeItem(id), id).tooltip).toMatchObject({
+    value: expect.stringContaining('second'),
+  });
+  show(withImage('third'));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toHaveLength(1);
 });

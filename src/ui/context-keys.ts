@@ -7,6 +7,7 @@ import { type EngineTrouble, engineTrouble } from '../docker/engine-errors';
 import { nodeCapabilities, shownRole, topologyCapabilities } from '../domain/capabilities';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
+import type { TopologySnapshot } from '../domain/snapshot';
 import { FILE_GLOB, isTopologyFile } from '../domain/topology-file/topology-file-name';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import type { EngineSessions } from '../monitor/engine-sessions';
@@ -86,6 +87,7 @@ export function possibleNow(
     ...topologies.flatMap(({ joining = [] }) =>
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
+    ...(topologies.some(hasLeftoverSample) ? ['leftoverSample'] : []),
     ...(stores.some(({ saved }) => saved.length > 0) ? ['saved'] : []),
     ...(stores.some(({ saved, hasUnfinishedBackups }) => saved.length > 0 || hasUnfinishedBackups)
       ? ['deletableBackup']
@@ -97,6 +99,14 @@ export function possibleNow(
     ...(states.includes('paused') ? ['pausedMigration'] : []),
     ...(existsSync(builtInFolder(process.env, homedir())) ? ['removableEngine'] : []),
   ]);
+}
+
+/** Whether sample keys have outlived their traffic, as after a restore. Stopping the traffic removes them otherwise. */
+function hasLeftoverSample({ nodes }: TopologySnapshot): boolean {
+  const servers = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? answer.server : []));
+  return (
+    servers.some(({ hasSampleData }) => hasSampleData) && !servers.some(({ sampleTraffic }) => sampleTraffic)
+  );
 }
 
 /**

@@ -42,9 +42,9 @@ journey(
     await workbench.notification(name).waitFor();
     await picture('0-offer');
     await workbench.answerNotification(`${name} has no replica to fail over to.`, 'Add Replica…');
-    await workbench.dialog(`Add ${name}-`).waitFor();
-    await picture('1-question');
-    await workbench.answerDialog(`Add ${name}-`, 'Add');
+    await workbench.quickInput.row(`Add ${name}-`).waitFor();
+    await picture('1-summary');
+    await workbench.quickInput.accept();
     await workbench.notification(`Added to ${name}`).waitFor();
     await seeRow(workbench, name, 'healthy');
     expect((await testbed.look(name)).nodes).toHaveLength(2);

@@ -33,7 +33,11 @@ journey(
     await workbench.answerDialog(`Fail over from ${master.name} to ${replica.name}?`, 'Fail Over');
     await workbench.notification(`${replica.name} is now master`).waitFor();
     await workbench.clearNotifications();
-    await workbench.chooseFromMenu(rowOf(workbench, name), 'Data and Files', 'Save or Export…');
+    await workbench.chooseFromMenu(
+      rowOf(workbench, name),
+      'Data and Files',
+      'Save Report or Export Topology as File…',
+    );
     await quickInput.row('Diagnostics').waitFor();
     await workbench.screenshot('journey/report-choices');
     await quickInput.choose('A Markdown file');

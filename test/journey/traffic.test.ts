@@ -38,9 +38,17 @@ journey('start sample traffic on an empty dashboard, change it, and remove it', 
   const none = nodes.map(() => 0);
   expect(await keys()).toEqual(none);
 
-  // The sample also ends with the window.
-  await button('Start Sample Traffic').click();
+  // The button's words find the palette's entry.
+  await workbench.page.keyboard.press('F1');
+  await workbench.quickInput.fill('>Start Sample Traffic');
+  await workbench.quickInput.row('Start or Stop Sample Traffic…').waitFor();
+  await me.picture('4-palette');
+  await workbench.quickInput.accept();
+  await workbench.quickInput.choose('200 per second');
+  await workbench.quickInput.choose('Even');
   await figures(/Commands\s*[12]\d\d\/s.*Keys\s*1,000/);
+
+  // The sample also ends with the window.
   await workbench.runCommand('Developer: Reload Window');
   await expect.poll(keys, { timeout: 30_000 }).toEqual(none);
 });

@@ -328,11 +328,13 @@ export function planAddition(
   };
 }
 
+export const NO_SLOTS_YET: Text = text('The new master has no slots until some are moved to it.');
+
 function remarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
   switch (request.kind) {
     case 'shard':
       return [
-        text('The new master has no slots until some are moved to it.'),
+        NO_SLOTS_YET,
         ...(request.replicas === 0
           ? [text('Without replicas, the slots of a master are unavailable while it is stopped.')]
           : []),

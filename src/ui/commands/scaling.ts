@@ -1,53 +1,42 @@
-import { type QuickPickItem, window } from 'vscode';
-import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../app/proposals/scaling';
+import { window } from 'vscode';
+import type { Proposal } from '../../app/proposals/proposal';
+import {
+  type NamedAddition,
+  proposeAddition,
+  proposeNodeRemovals,
+  type Scaled,
+} from '../../app/proposals/scaling';
 import { finishAddition, removeAddition } from '../../app/scaling/scaling';
 import { canRemoveNodes } from '../../domain/capabilities';
 import { Failure } from '../../domain/failure';
 import { sentinelViews } from '../../domain/health/node-health';
 import type { RemovalPlan } from '../../domain/scaling/plan-removal';
 import { majorityOf, quorumRemarks } from '../../domain/sizes';
-import { countSlots, formatSlots } from '../../domain/slot-ranges';
-import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { countSlots } from '../../domain/slot-ranges';
+import type { JoiningNode, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { observedRole, ownSlots, topologyStructure } from '../../domain/topology';
 import { allTopologies, ensureListed } from '../../monitor/known-topologies';
 import type { Command, CommandContext } from '../command-context';
 import { localize, t } from '../localize';
-import { isSelected, selectedFirst } from '../tree/selection';
-import { confirm, confirmAndRun } from './confirm';
+import { isSelected, selectedFirst, selectedRow } from '../tree/selection';
+import { askForReplica, askForShard } from '../wizard/addition';
+import { confirm, confirmAndRun, runWithProgress } from './confirm';
 import { inform } from './inform';
 import { rebalanceOnto } from './migration';
 import { pickNodes, pickTopology } from './pick';
 import { withNotificationProgress } from './progress';
 import { pickUnlessSingle, quickPick } from './quick-pick';
 
-/** Adds a replica to a master. If the command was invoked on a topology with several masters, the user picks one. */
+/** Adds a replica to a master. */
 export const addReplicaCommand: Command = async (from, args) => {
   const which = text('Select a topology to add a replica to');
   const { context, topology } = await pickTopology(from, args, which, 'replicable');
   const now = await context.monitor.query(topology.id);
-  const clicked = now.nodes.find((n) => n.id === args[0] && observedRole(n) === 'master');
-  const master = clicked ?? (await chooseMaster(now));
-  await add(context, now, { kind: 'replica', of: master.id });
-};
-
-async function chooseMaster(topology: TopologySnapshot): Promise<NodeSnapshot> {
-  const masters = topologyStructure(topology).shards.flatMap(({ master, replicas }) =>
-    master ? [{ master, replicas }] : [],
+  const proposal = await askForReplica(now, args[0] ?? selectedRow(), (wanted) =>
+    proposeAddition(context, now, wanted),
   );
-  if (masters.length === 0) throw new Failure(text('No master of {0} is responding', topology.name));
-  const items = selectedFirst(masters, ({ master }) => isSelected(master.id)).map(({ master, replicas }) => ({
-    label: master.name,
-    description: t('slots {0}', formatSlots(ownSlots(master)) || t('none')),
-    detail: replicas.length === 1 ? t('1 replica') : t('{0} replicas', replicas.length),
-    master,
-  }));
-  const picked = await pickUnlessSingle(items, {
-    title: t('Add Replica to {0}', topology.name),
-    placeHolder: t('Select the master to replicate'),
-  });
-  return picked.master;
-}
+  await add(context, now, proposal);
+};
 
 /** Adds a sentinel and recommends a quorum, which is then set on all sentinels. */
 export const addSentinelCommand: Command = async (from, args) => {
@@ -55,7 +44,7 @@ export const addSentinelCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, which, 'watchable');
   const now = await context.monitor.query(topology.id);
   const quorum = await askQuorum(now);
-  await add(context, now, { kind: 'sentinels', count: 1, quorum });
+  await confirmAndAdd(context, now, { kind: 'sentinels', count: 1, quorum });
 };
 
 async function askQuorum(topology: TopologySnapshot): Promise<number> {
@@ -94,58 +83,19 @@ export const addSentinelsCommand: Command = async (from, args) => {
     title: t('Convert {0} to Sentinel', topology.name),
     placeHolder: t('How many sentinels do you want to add?'),
   });
-  await add(context, topology, { kind: 'sentinels', count: picked.count });
+  await confirmAndAdd(context, topology, { kind: 'sentinels', count: picked.count });
 };
 
 /** Adds a master with replicas to a cluster and, if the user wants, moves its share of the slots to it. */
 export const addShardCommand: Command = async (from, args) => {
   const which = text('Select a cluster to add a shard to');
   const { context, topology } = await pickTopology(from, args, which, 'shardable');
-  const replicas = await askReplicas(topology);
-  const rebalance = await askRebalance();
-  const remarks = rebalance
-    ? [text('Then slots are moved to the new master until all masters have their share.')]
-    : [];
-  await add(context, topology, { kind: 'shard', replicas }, remarks);
-  if (rebalance) await rebalanceOnto(context, topology);
-};
-
-const MAX_REPLICAS = 5;
-
-async function askReplicas({ spec, name }: TopologySnapshot): Promise<number> {
-  const usual = spec?.shape === 'cluster' ? spec.replicasPerMaster : 1;
-  const counts = Array.from({ length: MAX_REPLICAS + 1 }, (_, n) => n).sort(
-    (a, b) => Number(b === usual) - Number(a === usual),
+  const { answers, proposal } = await askForShard(topology, (wanted) =>
+    proposeAddition(context, topology, wanted),
   );
-  const items = counts.map((count) => ({
-    label: count === 1 ? t('1 replica') : t('{0} replicas', count),
-    description: count === usual ? t('same as the others') : '',
-    count,
-  }));
-  const title = t('Add Shard to {0}', name);
-  const picked = await quickPick(items, {
-    title,
-    placeHolder: t('How many replicas should the new master have?'),
-  });
-  return picked.count;
-}
-
-async function askRebalance(): Promise<boolean> {
-  const items: (QuickPickItem & { rebalance: boolean })[] = [
-    {
-      label: t('Rebalance after it has joined'),
-      description: t('the new master gets its share of the slots'),
-      rebalance: true,
-    },
-    {
-      label: t('Leave it empty'),
-      description: t('you can move slots to it later with Rebalance… or Reshard…'),
-      rebalance: false,
-    },
-  ];
-  const picked = await quickPick(items, { placeHolder: t('Should the new master get slots now?') });
-  return picked.rebalance;
-}
+  await add(context, topology, proposal);
+  if (answers.rebalance) await rebalanceOnto(context, topology);
+};
 
 /** Finishes an addition that was interrupted because its window closed. */
 export const finishAdditionCommand: Command = async (from, args) => {
@@ -225,15 +175,21 @@ async function removeUnfinished(
   );
 }
 
-/** @param more consequences of what the command does next */
-async function add(
+async function confirmAndAdd(
   context: CommandContext,
   topology: TopologySnapshot,
   wanted: NamedAddition,
-  more: readonly Text[] = [],
 ): Promise<void> {
-  const planned = await proposeAddition(context, topology, wanted);
-  const proposal = { ...planned, remarks: [...planned.remarks, ...more] };
-  const { summary } = await confirmAndRun(context, proposal, t('Add'), t('Changing {0}', topology.name));
+  const proposal = await proposeAddition(context, topology, wanted);
+  await confirm(proposal, t('Add'));
+  await add(context, topology, proposal);
+}
+
+async function add(
+  context: CommandContext,
+  { name }: TopologySnapshot,
+  { run }: Proposal<Scaled>,
+): Promise<void> {
+  const { summary } = await runWithProgress(context, t('Changing {0}', name), run);
   inform(context.log, localize(summary));
 }

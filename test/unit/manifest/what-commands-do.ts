@@ -29,8 +29,6 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.verify': 'Checks that the topology works, and shows the evidence.',
       'redisTopologyLab.howBuilt':
         'Shows the commands that would connect the nodes by hand, and explains their configuration.',
-      'redisTopologyLab.saveTopologyReport':
-        'Saves the configuration, checks and failovers as Markdown, without passwords.',
       'redisTopologyLab.showLogs': null,
       'redisTopologyLab.openConsole': null,
       'redisTopologyLab.openCli': null,
@@ -128,17 +126,15 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.chooseClientPlace': 'Sets which addresses a cluster announces, without a restart.',
       'redisTopologyLab.runWith': null,
       'redisTopologyLab.runWithout': null,
-      'redisTopologyLab.startTraffic': 'Sends 200 commands a second to 1,000 sample keys.',
-      'redisTopologyLab.chooseTraffic': 'Changes the rate, or adds a hot key.',
-      'redisTopologyLab.removeTraffic': null,
+      'redisTopologyLab.chooseTraffic': 'Also changes the rate, or adds a hot key.',
+      'redisTopologyLab.removeTraffic': 'Also stops the traffic. Listed when sample keys are left over.',
     },
   },
   {
     title: 'Topologies as code',
     commands: {
-      'redisTopologyLab.exportCommands': null,
-      'redisTopologyLab.exportTopology': null,
-      'redisTopologyLab.saveAsFile': null,
+      'redisTopologyLab.exportCommands':
+        'A Markdown report, a topology file, a Compose project or a shell script.',
       'redisTopologyLab.upFromFile': null,
       'redisTopologyLab.applyFile': null,
       'redisTopologyLab.showFileDifferences': null,
@@ -160,9 +156,14 @@ export const SECTIONS: readonly Section[] = [
     },
   },
   {
-    title: 'Only for key bindings',
+    title: 'Only for key bindings and buttons',
     commands: {
       'redisTopologyLab.drillProgram': 'The same as Failure Drill.',
+      'redisTopologyLab.saveTopologyReport':
+        'Saves the configuration, checks and failovers as Markdown, without passwords.',
+      'redisTopologyLab.startTraffic': 'Sends 200 commands a second to 1,000 sample keys.',
+      'redisTopologyLab.exportTopology': null,
+      'redisTopologyLab.saveAsFile': null,
       'redisTopologyLab.nodeCommands': null,
       'redisTopologyLab.slotCommands': null,
       'redisTopologyLab.changeCommands': null,

@@ -76,7 +76,7 @@ describe.each([
       .flatMap((source) => templateCalls(readText(source)))
       .flatMap(({ template }) => template ?? []);
     // These belong to a question or a report that is open.
-    const isPartOfOther = /^(?:Accept the Loss|Try Again|Copy as Markdown|the |one of)| under /;
+    const isPartOfOther = /^(?:Accept the Loss|Try Again|Copy as Markdown|Save as File|the |one of)| under /;
     expect(names.length).toBeGreaterThan(50);
     expect(unfound(names.filter((name) => !isPartOfOther.test(name)).map(translate))).toEqual([]);
   });

@@ -119,6 +119,25 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
   expect(offered()).not.toContain('start');
 });
 
+test('it has one entry for saving and exporting, and one for sample traffic unless keys are left over', () => {
+  const withServer = (sample: object): TopologySnapshot => {
+    const node = observed(0, master());
+    if (node.answer.kind !== 'data') throw new Error('not a data node');
+    return topology('replication', [
+      { ...node, answer: { ...node.answer, server: { ...node.answer.server, ...sample } } },
+    ]);
+  };
+  const twins = (sample: object): string[] => {
+    keeping?.dispose();
+    keep(withServer(sample));
+    return offered().filter((id) => /Traffic|^export|^save(?!Data)/.test(id));
+  };
+  const usual = ['chooseTraffic', 'exportCommands'];
+  expect(twins({})).toEqual(usual);
+  expect(twins({ hasSampleData: true, sampleTraffic: { rate: 200, hotKey: false } })).toEqual(usual);
+  expect(twins({ hasSampleData: true })).toEqual(['chooseTraffic', 'removeTraffic', 'exportCommands']);
+});
+
 test('a built-in engine that cannot be started is not taken for a Docker engine that does not respond', () => {
   keep();
   const failure = new BuiltInNotStarted('install "proot"');

@@ -19,9 +19,10 @@ journey(
     await workbench.page.getByRole('menuitem', { name: 'Add Shard…' }).click();
     await workbench.quickInput.step('Add Shard to');
     await workbench.quickInput.choose('Show Details');
-    await workbench.quickInput.row('CLUSTER MEET').first().waitFor();
+    await workbench.dialog('How the nodes are added').getByText('CLUSTER MEET').waitFor();
     await picture('2-steps');
-    await workbench.quickInput.accept();
+    await workbench.answerDialog('How the nodes are added', 'OK');
+    await workbench.quickInput.row(`Add ${name}-`).and(workbench.page.locator('.focused')).waitFor();
     await workbench.quickInput.row('An equal share').waitFor();
     await picture('3-summary');
     await workbench.quickInput.accept();

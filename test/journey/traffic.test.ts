@@ -44,6 +44,10 @@ journey('start sample traffic on an empty dashboard, change it, and remove it', 
   await workbench.quickInput.row('Start or Stop Sample Traffic…').waitFor();
   await me.picture('4-palette');
   await workbench.quickInput.accept();
+  // It asks which topology only if the engine has others.
+  const ours = workbench.quickInput.row(name);
+  await ours.or(workbench.quickInput.row('200 per second')).waitFor();
+  if (await ours.isVisible()) await ours.click();
   await workbench.quickInput.choose('200 per second');
   await workbench.quickInput.choose('Even');
   await figures(/Commands\s*[12]\d\d\/s.*Keys\s*1,000/);

@@ -1,3 +1,4 @@
+import { window } from 'vscode';
 import { type Question, without } from '../../app/proposals/proposal';
 import type { NamedAddition } from '../../app/proposals/scaling';
 import { Cancelled, Failure } from '../../domain/failure';
@@ -159,10 +160,11 @@ function fieldItem<Answers>({ label, placeholder, choices }: Field<Answers>): Ch
 }
 
 const detailsItem = <Answers>({ lines }: Question): Choice<Step<Answers>> => ({
-  value: (ask, answers) =>
-    ask.pick({
-      placeholder: t('These steps add the nodes. Press Enter to go back'),
-      items: lines.map((line) => ({ label: localize(line), value: answers })),
-    }),
+  // A dialog, because the rows of a list would cut the commands off.
+  async value(_, answers) {
+    const detail = lines.map(localize).join('\n');
+    await window.showInformationMessage(t('How the nodes are added'), { modal: true, detail });
+    return answers;
+  },
   label: `$(list-ordered) ${t('Show Details')}`,
 });

@@ -12,7 +12,7 @@ export interface Phase {
 type Ending = readonly [toMs: number, what: Text];
 
 /** Stored reports have only the texts of their events, so these are recognized by their templates. */
-const AGREED = /^agreed: \{0\} is down/;
+const AGREED = /(^agreed:|agree that) \{0\} is down/;
 const CHOSEN = /^\{0\} is chosen/;
 const PROMOTED = /^\{0\} is master/;
 

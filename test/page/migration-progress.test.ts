@@ -53,7 +53,7 @@ test('pause, continue and cancel are ordered from the host; the button keeps the
   await cancel.focus();
   await o.page.keyboard.press('Enter');
   await o.send({ kind: 'migration', progress: running({ state: 'cancelling' }) });
-  expect((await headerWords(o)).cells.State).toBe('canceling: closing open slots');
+  expect((await headerWords(o)).cells.State).toBe('canceling once no slot is half moved');
   expect(await cancel.getAttribute('aria-disabled')).toBe('true');
   expect(await o.page.evaluate(() => document.activeElement?.textContent)).toBe('Cancel');
   expect(await orders(o)).toEqual(['pause', 'continue', 'cancel']);

@@ -96,7 +96,7 @@ function stateWord({ state, current }: MigrationProgress): string {
       // Servers that move whole slots themselves, or a slot with very many keys, cannot be paused immediately.
       return current.length === 0 ? t('paused') : t('pausing: the current batch is finishing');
     case 'cancelling':
-      return t('canceling: closing open slots');
+      return t('canceling once no slot is half moved');
   }
 }
 

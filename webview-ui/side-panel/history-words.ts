@@ -6,7 +6,5 @@ export const shortReplicationId = (id: string): string => id.slice(0, 8);
 
 /** The earlier history that a node's current one continues. */
 export function formerWords({ former }: MasterFacts | ReplicaFacts): string | undefined {
-  return (
-    former && t('continues from id {0} at offset {1}', shortReplicationId(former.id), number(former.until))
-  );
+  return former && t('its id was {0} until offset {1}', shortReplicationId(former.id), number(former.until));
 }

@@ -135,9 +135,9 @@ const USUAL_BACKLOG_TTL = 3600;
 
 /** How long a replica may be offline and still resume replication without a full copy. */
 function reachWords(seconds: number | undefined): string {
-  if (seconds === undefined) return t('write rate not measured yet');
+  if (seconds === undefined) return t('measuring how long a replica can be offline…');
   return seconds > USUAL_BACKLOG_TTL
-    ? t('lasts for over an hour, but is freed after repl-backlog-ttl (1 h by default) without any replica')
+    ? t('a replica can be offline for an hour without a full sync (with the default repl-backlog-ttl)')
     : t('a replica can be offline for up to {0} without a full sync', formatDuration(seconds * 1000));
 }
 

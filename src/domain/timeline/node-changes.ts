@@ -196,7 +196,7 @@ function copyNotes(change: NodeChange): TimelineEvent[] {
   const anew =
     now.role === 'master' && before.role === 'master' && now.replicationId !== before.replicationId;
   if (!anew) return [];
-  const what = text('{0} started a new replication history', node.name);
+  const what = text('{0} has a new replication id, so its replicas may need a full sync', node.name);
   return [nodeEvent(change, words(`history ${node.id}`, 'anew', 'info', what))];
 }
 
@@ -238,7 +238,7 @@ export function clusterViewEvents(
         about,
         state: 'down',
         severity: 'error',
-        what: text('agreed: {0} is down', name),
+        what: text('a majority of the masters agree that {0} is down', name),
         ...partly('suspicion'),
       });
     else

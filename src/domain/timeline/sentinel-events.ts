@@ -159,7 +159,7 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
     case '+odown': {
       const [, agree, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
       const what = text(
-        'agreed: {0} is down ({1} sentinels, {2} needed)',
+        'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
         name,
         Number(agree),
         Number(needed),
@@ -195,9 +195,11 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
       return { ...said, severity: 'good', part: promotion };
     }
     case '+failover-state-reconf-slaves':
-      return says(heard, 'state', event, text('the other replicas are being redirected'), { part: step });
+      return says(heard, 'state', event, text('the other replicas are told to follow the new master'), {
+        part: step,
+      });
     case '+slave-reconf-sent':
-      return says(heard, `reconf ${name}`, 'sent', text('{0} is being redirected', name), {
+      return says(heard, `reconf ${name}`, 'sent', text('{0} is told to follow the new master', name), {
         nodes,
         part: step,
       });
@@ -208,14 +210,14 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
       });
     case '+slave-reconf-done': {
       const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: node?.id ?? name };
-      return says(heard, `follows ${node?.id ?? name}`, 'new', text('{0} follows', name), {
+      return says(heard, `follows ${node?.id ?? name}`, 'new', text('{0} follows the new master', name), {
         nodes,
         severity: 'good',
         part,
       });
     }
     case '+failover-state-update-config':
-      return says(heard, 'state', event, text('the new master is adopted into the configuration'), {
+      return says(heard, 'state', event, text('the sentinel saves the new master in its configuration'), {
         part: step,
       });
     case '+failover-end':
@@ -252,7 +254,11 @@ function aborted(heard: MessageContext, name: string): TimelineEvent {
 function voted(heard: MessageContext, payload: string): TimelineEvent {
   const [runId = '', epoch = ''] = payload.split(' ');
   const leader = heard.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
-  const what = text('vote for {0}, epoch {1}', leader?.name ?? runId.slice(0, 8), epoch);
+  const what = text(
+    'voted for {0} to lead the failover (epoch {1})',
+    leader?.name ?? runId.slice(0, 8),
+    epoch,
+  );
   return says(heard, 'vote', payload, what, { by: heard.sentinel.name, part: step });
 }
 

@@ -21,7 +21,13 @@ export const failover: TimelineEntry = {
   steps: [
     step(0, 0, 'engine', 'warning', text('{0} stopped', 'sessions-6379')),
     step(1, 5040, 'sentinel', 'warning', text('{0} is not responding', 'sessions-6379')),
-    step(2, 5160, 'sentinel', 'error', text('agreed: {0} is down', 'sessions-6379')),
+    step(
+      2,
+      5160,
+      'sentinel',
+      'error',
+      text('enough sentinels agree that {0} is down ({1}, with a quorum of {2})', 'sessions-6379', 2, 2),
+    ),
     step(3, 6240, 'role', 'good', text('{0} became master', 'sessions-6380')),
     step(4, 6910, 'role', 'good', text('{0} follows {1}', 'sessions-6381', 'sessions-6380')),
   ],

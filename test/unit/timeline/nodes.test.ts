@@ -132,7 +132,7 @@ test('a new replication history of the same master is told', () => {
   const w = watch();
   w.round({ 0: master() });
   expect(w.round({ 0: changed(master(), { replicationId: 'other' }) })).toEqual([
-    'role: n0 started a new replication history',
+    'role: n0 has a new replication id, so its replicas may need a full sync',
   ]);
 });
 
@@ -168,7 +168,7 @@ test('cluster: one failover from the first doubt to the slots', () => {
     'failover: n0 → n1: a new master after 3.0 s',
     '+0 n0 is not responding: connection refused',
     '+1000 n1, n2: n0 is not responding',
-    '+2000 agreed: n0 is down',
+    '+2000 a majority of the masters agree that n0 is down',
     '+2000 n1, n2: the cluster is down',
     '+3000 n1 is master, epoch 0',
     '+3000 n0 → n1: 8192 slots (0–8191)',
@@ -193,7 +193,7 @@ test('cluster: why a replica was promoted is told before it, whoever was asked f
   expect(w.round({ 2: master(100, [], seen && { ...seen, peers: peers ?? [] }) }, 5)).toEqual([
     'failover: n0 → n1: a new master after 1.0 s',
     '+0 n0 is not responding: connection refused',
-    '+999 agreed: n0 is down',
+    '+999 a majority of the masters agree that n0 is down',
     '+1000 n1 is master, epoch 0',
     '+1000 n0 → n1: 8192 slots (0–8191)',
   ]);

@@ -178,8 +178,21 @@ export type ToHost =
   | { readonly kind: 'call'; readonly id: number; readonly call: PageCall }
   /** The user chose the table or the diagram; dashboards opened from now on begin with the same. */
   | { readonly kind: 'showTable'; readonly asTable: boolean }
+  /** The user hid, opened or resized the console; dashboards opened from now on begin with the same. */
+  | ({ readonly kind: 'consoleLayout' } & ConsoleLayout)
   /** The page could not process a message. */
   | { readonly kind: 'refused'; readonly why: string };
+
+export interface ConsoleLayout {
+  readonly isHidden: boolean;
+  /** px; undefined unless the user has dragged it. */
+  readonly height?: number | undefined;
+}
+
+export function readConsoleLayout(v: unknown): ConsoleLayout {
+  if (!isRecord(v)) return { isHidden: false };
+  return { isHidden: v.isHidden === true, height: typeof v.height === 'number' ? v.height : undefined };
+}
 
 const METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MoveMethod[];
 
@@ -189,6 +202,7 @@ export function parseToHost(v: unknown): ToHost | undefined {
   if (v.kind === 'ready') return { kind: 'ready' };
   if (v.kind === 'showTable' && typeof v.asTable === 'boolean')
     return { kind: 'showTable', asTable: v.asTable };
+  if (v.kind === 'consoleLayout') return { kind: 'consoleLayout', ...readConsoleLayout(v) };
   if (v.kind === 'refused' && typeof v.why === 'string') return { kind: 'refused', why: v.why };
   if (v.kind !== 'call' || !Number.isSafeInteger(v.id) || !isRecord(v.call)) return undefined;
   const call = pageCall(v.call);

@@ -1,4 +1,4 @@
-import type { ToPage } from '../src/protocol';
+import type { ConsoleLayout, ToPage } from '../src/protocol';
 
 export interface Shell {
   /** The page's program, included in the document. */
@@ -14,6 +14,8 @@ export interface Shell {
   readonly first?: readonly ToPage[];
   /** Whether a new page begins with the table of nodes instead of the diagram. */
   readonly asTable?: boolean;
+  /** How the user last left the console. */
+  readonly consoleLayout?: ConsoleLayout;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -42,7 +44,16 @@ function inline(script: string): string {
  * Nothing is loaded from files: in a VS Code window that has just opened, each would take 50 to 100 ms. All other data
  * arrives in messages.
  */
-export function pageHtml({ script, style, nonce, lang, title, first = [], asTable = false }: Shell): string {
+export function pageHtml({
+  script,
+  style,
+  nonce,
+  lang,
+  title,
+  first = [],
+  asTable = false,
+  consoleLayout,
+}: Shell): string {
   const csp = ["default-src 'none'", `script-src 'nonce-${nonce}'`, `style-src 'nonce-${nonce}'`].join('; ');
   // The toolkit takes the nonce from this meta element for the <style> with which it tests for :focus-visible.
   return `<!DOCTYPE html>
@@ -55,7 +66,7 @@ export function pageHtml({ script, style, nonce, lang, title, first = [], asTabl
 <title>${escaped(title)}</title>
 </head>
 <body>
-<main id="page" data-style="${escaped(style)}" data-first="${escaped(JSON.stringify(first))}"${asTable ? ' data-as-table' : ''}></main>
+<main id="page" data-style="${escaped(style)}" data-first="${escaped(JSON.stringify(first))}" data-console="${escaped(JSON.stringify(consoleLayout ?? {}))}"${asTable ? ' data-as-table' : ''}></main>
 <div id="announcer" class="unseen" aria-live="polite"></div>
 <script nonce="${escaped(nonce)}">${inline(script)}</script>
 </body>

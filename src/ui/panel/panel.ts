@@ -16,6 +16,7 @@ import {
   type HostCall,
   type PageCall,
   parseToHost,
+  readConsoleLayout,
   type ToPage,
   type WantedView,
   WORKING_MS,
@@ -25,8 +26,9 @@ import { t } from '../localize';
 import { PageFeed, type Records } from './page-feed';
 import { ShownDrill } from './shown-drill';
 
-/** The key in the workspace's storage. */
+/** The keys in the workspace's storage. */
 const AS_TABLE = 'dashboard.asTable';
+const CONSOLE_LAYOUT = 'dashboard.consoleLayout';
 
 /** Changes within this interval are sent together, ms. */
 const GATHER_MS = 100;
@@ -159,7 +161,15 @@ export class Panel implements vscode.Disposable {
   #load(first: readonly ToPage[]): void {
     const { extension, workspaceState } = this.#options;
     const asTable = workspaceState.get(AS_TABLE) === true;
-    this.#panel.webview.html = panelHtml(extension, { title: this.#title(), first, asTable });
+    const consoleLayout = readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT));
+    this.#panel.webview.html = panelHtml(extension, { title: this.#title(), first, asTable, consoleLayout });
+  }
+
+  #remember(key: string, value: unknown): void {
+    const { workspaceState, log } = this.#options;
+    workspaceState
+      .update(key, value)
+      .then(undefined, (error: unknown) => log.warn(`${key} was not saved: ${errorMessage(error)}`));
   }
 
   #news(): ToPage[] {
@@ -214,10 +224,9 @@ export class Panel implements vscode.Disposable {
       this.#feed.forget();
       this.#update();
     } else if (message.kind === 'showTable') {
-      const { workspaceState, log } = this.#options;
-      workspaceState
-        .update(AS_TABLE, message.asTable)
-        .then(undefined, (error: unknown) => log.warn(`${AS_TABLE} was not saved: ${errorMessage(error)}`));
+      this.#remember(AS_TABLE, message.asTable);
+    } else if (message.kind === 'consoleLayout') {
+      this.#remember(CONSOLE_LAYOUT, { isHidden: message.isHidden, height: message.height });
     } else {
       this.#hasConsole ||= message.call.name === 'console';
       this.#answer(message.id, message.call).catch((error: unknown) =>
@@ -323,7 +332,10 @@ function pageFiles(extension: vscode.Uri) {
 }
 
 /** The HTML for a panel's webview, with its own nonce. */
-function panelHtml(extension: vscode.Uri, own: Pick<Shell, 'title' | 'first' | 'asTable'>): string {
+function panelHtml(
+  extension: vscode.Uri,
+  own: Pick<Shell, 'title' | 'first' | 'asTable' | 'consoleLayout'>,
+): string {
   return pageHtml({
     ...pageFiles(extension),
     nonce: randomBytes(16).toString('base64url'),

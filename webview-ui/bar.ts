@@ -12,7 +12,7 @@ import { isReadOnly } from '../src/domain/sources';
 import type { TopologyAction } from '../src/protocol';
 import { consoleToggle } from './console/console';
 import { t } from './l10n';
-import { openForm } from './migration/draft';
+import { openDraft, openForm } from './migration/draft';
 import { type Child, el, type VNode } from './rendering/elements';
 import type { Scene } from './state/scene';
 import { serverVersions } from './versions';
@@ -53,13 +53,13 @@ export function bar(scene: Scene): VNode {
   const others = [...can].filter((word) => !additions.some((addition) => addition === word));
   // In an exercise, these actions wait until the learner has connected the nodes.
   const isWired = !isBeingWired(snapshot);
-  const first = primary(scene);
+  const first = firstButton(scene);
   // An engine without a name is called by its address. That of a local socket tells nothing about the topology.
   const where = /^(unix|npipe):/.test(engineName) ? '' : engineName;
   const facts = [shapeWord(scene), serverVersions(snapshot), tls ? 'TLS' : '', where];
   return el(
     'header',
-    { key: 'bar', class: 'bar' },
+    { key: 'bar', class: `bar of-${snapshot.shape}` },
     el('h1', { title: snapshot.name }, snapshot.name),
     el(
       'p',
@@ -90,7 +90,15 @@ export function bar(scene: Scene): VNode {
           menu: menu(additions),
           disabled: isAway,
         }),
-      isWired && can.has('verifiable') && quiet('copyConnectionCode', 'plug'),
+      isWired &&
+        can.has('verifiable') &&
+        textButton(actionLabel('copyConnectionCode'), call('copyConnectionCode'), {
+          key: 'copyConnectionCode',
+          icon: 'plug',
+          kind: isConnectNext(scene) ? 'primary' : 'quiet',
+          shrinks: 'last',
+          disabled: isBusy,
+        }),
       !scene.drill && !scene.programs && consoleToggle(scene),
       isReadOnly(snapshot)
         ? quiet('copyDiagnosis', 'copy')
@@ -99,8 +107,23 @@ export function bar(scene: Scene): VNode {
   );
 }
 
-/** The most obvious next action, if there is one. Fault injection is only offered if all is well. */
-function primary(scene: Scene): Child {
+function urgentAction({ snapshot, findings, migration }: Scene): TopologyAction | undefined {
+  if (snapshot.nodes.some((node) => discoveredCapabilities(node, snapshot).includes('locked')))
+    return 'enterPassword';
+  // A learner is meant to find the fault, and a migration opens slots on purpose.
+  return needsRepair(snapshot, findings) && !currentStep(snapshot) && !migration.progress ? 'fix' : undefined;
+}
+
+/** Whether all is well and nothing else asks for attention, so that the next step is to use the topology. */
+function isConnectNext(scene: Scene): boolean {
+  const { snapshot, health, trouble, nextStart, migration, runningDrill, drill, programs } = scene;
+  if (health.level !== 'ok' || trouble || urgentAction(scene) || nextStart?.hasPatch) return false;
+  if (migration.progress || runningDrill || drill || programs) return false;
+  return !snapshot.exercise && !openDraft() && scene.console.paste.state !== 'review';
+}
+
+/** The action that the topology's state calls for. Fault injection is only offered if all is well. */
+function firstButton(scene: Scene): Child {
   const { snapshot, health, migration, act, runningAction, trouble } = scene;
   // The header offers to start a topology that is stopped as a whole.
   if (snapshot.state !== 'complete' || trouble || isStopped(snapshot)) return undefined;
@@ -110,16 +133,14 @@ function primary(scene: Scene): Child {
   const call = (action: TopologyAction) => () => act.call({ name: 'topology', action });
   const next = (action: TopologyAction): VNode =>
     textButton(actionLabel(action), call(action), { key: 'first', kind: 'primary', disabled });
-  if (snapshot.nodes.some((node) => discoveredCapabilities(node, snapshot).includes('locked')))
-    return next('enterPassword');
-  // A learner is meant to find the fault, and a migration opens slots on purpose.
-  if (needsRepair(snapshot, scene.findings) && !currentStep(snapshot) && !migration.progress)
-    return next('fix');
+  const urgent = urgentAction(scene);
+  if (urgent) return next(urgent);
   const stopped = snapshot.nodes.filter((node) => capabilities(node).includes('startable'));
   const [one] = stopped;
   if (one && stopped.length === 1) {
     const start = () => act.call({ name: 'node', node: one.id, action: 'start' });
     return textButton(t('Start {0}', one.name), start, {
+      shrinks: 'late',
       key: 'first',
       icon: 'debug-start',
       kind: 'second',
@@ -139,8 +160,8 @@ function primary(scene: Scene): Child {
     key: 'first',
     icon: 'beaker',
     shrinks: 'late',
-    // The most obvious click must not break other people's servers.
-    kind: snapshot.origin === 'created' ? 'primary' : 'second',
+    // The most obvious click must not break anything.
+    kind: 'second',
     disabled,
   });
 }

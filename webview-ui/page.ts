@@ -1,13 +1,14 @@
 import './page.css';
 import type { NodeSnapshot } from '../src/domain/snapshot';
 import type { ToHost } from '../src/protocol';
-import { parseToPage, type ToPage } from '../src/protocol';
+import { type ConsoleLayout, parseToPage, readConsoleLayout, type ToPage } from '../src/protocol';
 import { bar } from './bar';
 import { announceProgress } from './console/announce';
 import { consolePane } from './console/console';
 import { focusConsole } from './console/fields';
 import { type KeptConsole, readKeptConsole } from './console/kept';
 import { ConsoleModel } from './console/model';
+import { ConsoleRoom } from './console/room';
 import { diagram } from './diagram/diagram';
 import { withPrograms } from './diagram/programs';
 import { drillReport } from './drill/drill-report';
@@ -57,6 +58,7 @@ const host = acquireVsCodeApi();
 const root = document.getElementById('page') as HTMLElement;
 const calls = new Calls((message) => host.postMessage(message));
 const work = new RunningActions((call, onSilence) => calls.ask(call, onSilence), render);
+let layout: ConsoleLayout = readConsoleLayout(JSON.parse(root.dataset.console ?? '{}'));
 const typed = new ConsoleModel(
   (call) => calls.ask(call),
   render,
@@ -64,9 +66,14 @@ const typed = new ConsoleModel(
     announceProgress(entry, before);
     if (entry.path?.slot !== undefined) moveTo(entry.path.slot);
   },
-  keep,
-  readKeptConsole((host.getState() as Partial<Kept> | undefined)?.console),
+  (change) => {
+    keep();
+    if ('height' in change) rememberLayout({ height: change.height });
+  },
+  readKeptConsole((host.getState() as Partial<Kept> | undefined)?.console) ??
+    (layout.height === undefined ? undefined : { height: layout.height }),
 );
+const room = new ConsoleRoom();
 let state: PageState = LOADING;
 let late = false;
 let lateness: ReturnType<typeof setTimeout> | undefined;
@@ -90,13 +97,16 @@ const act: PageActions = {
       sidePanel: isTyping ? ACTIVITY : sidePanel,
       consoleNode: node?.id ?? view.consoleNode,
     });
-    if (node) focusConsole();
+    // A console that nobody asked for does not interrupt the keyboard's way through the nodes.
+    if (node && (isTyping || view.isConsoleOpen || !root.querySelector(':focus-visible:not(textarea)')))
+      focusConsole();
     if (view.sidePanel.kind !== 'activity' && !switchesConsole)
       reveal(
         root.querySelector(view.sidePanel.kind === 'node' ? '.side-panel .node-name' : '.side-panel h2'),
       );
   },
   showConsole(isConsoleOpen) {
+    rememberLayout({ isHidden: !isConsoleOpen });
     change({ ...view, isConsoleOpen, drill: undefined });
     if (isConsoleOpen) focusConsole();
     else root.querySelector<HTMLElement>('.bar [aria-expanded]')?.focus();
@@ -156,6 +166,11 @@ function change(next: ViewState): void {
   view = next;
   keep();
   render();
+}
+
+function rememberLayout(change: Partial<ConsoleLayout>): void {
+  layout = { ...layout, ...change };
+  host.postMessage({ kind: 'consoleLayout', ...layout });
 }
 
 function keep(): void {
@@ -235,7 +250,21 @@ function onMessage(message: ToPage): void {
 function content(): readonly Child[] {
   if (state.kind === 'loading') return [loading(late, state.trouble, hydrate)];
   if (state.kind === 'gone') return [gone(state.name)];
-  const scene = makeScene(state, view, typed, (whose) => work.of(whose), act);
+  // A console that has been typed in stays, even if its room goes.
+  if (view.isConsoleOpen === undefined && typed.draft !== '') {
+    view = { ...view, isConsoleOpen: true };
+    keep();
+  }
+  // Findings use the same room.
+  const fillsRoom =
+    view.isConsoleOpen === undefined && !layout.isHidden && room.isFree && view.sidePanel.kind !== 'findings';
+  const scene = makeScene(
+    state,
+    fillsRoom ? { ...view, isConsoleOpen: true } : view,
+    typed,
+    (whose) => work.of(whose),
+    act,
+  );
   // The console keeps its node when the roles, and so the order, change.
   if (scene.consoleNode) view = { ...view, consoleNode: scene.consoleNode.id };
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
@@ -248,7 +277,7 @@ function content(): readonly Child[] {
       'div',
       {
         key: 'sheet',
-        class: `sheet${scene.trouble ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
+        class: `sheet${scene.trouble ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.consoleNode && room.isFree ? ' roomy' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
       },
       el(
         'div',
@@ -279,6 +308,10 @@ function render(): void {
   try {
     const focused = document.activeElement;
     patch(root, content());
+    if (state.kind === 'shown' && room.measure(state.snapshot, view.asTable)) {
+      patch(root, content());
+      if (focused === document.body && document.hasFocus()) focusConsole();
+    }
     // Elsewhere in the editor, such as in the Command Palette, nobody must lose the focus because of this page.
     if (focused && focused !== document.body && !focused.isConnected && document.hasFocus())
       firstStop()?.focus({ preventScroll: true });

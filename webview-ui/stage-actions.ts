@@ -8,6 +8,6 @@ import { trafficControls } from './traffic';
 export function stageActions(scene: Scene): Child {
   const { snapshot } = scene;
   if (isReadOnly(snapshot) || currentStep(snapshot)) return undefined;
-  const controls = trafficControls(scene);
-  return controls.length > 0 && el('div', { key: 'actions', class: 'strip stage-actions' }, ...controls);
+  // The row stays during an outage, when it is empty, so that nothing below it moves.
+  return el('div', { key: 'actions', class: 'strip stage-actions' }, ...trafficControls(scene));
 }

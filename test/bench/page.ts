@@ -125,7 +125,7 @@ const updatingConsole = (pages: Pages): Promise<number> =>
     const reply = Array.from({ length: 20 }, (_, i) => `${i + 1}) "user:${i}"`);
     const entry = { revision: 0, by: 'user', node: 'orders-7000', line: 'KEYS *', state: 'done', reply };
     const entries = Array.from({ length: SHOWN_ENTRIES }, (_, at) => ({ ...entry, id: `${at}`, at }));
-    await page.getByRole('button', { name: 'Console' }).click();
+    await page.locator('#console-input').focus();
     await send({ kind: 'console', modes: {}, entries });
     await page
       .locator('.console-log li')

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { evaluateNow } from '../../src/domain/findings/evaluate-rules';
 import { text } from '../../src/domain/text';
 import { loadAxe, violations } from './axe';
-import { pages } from './open-page';
+import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, header, shape, sidePanel } from './parts';
 import { cluster, clusterFailover, clusterWithHole, hundredNodes, movingSlots } from './snapshots/cluster';
 import { clusterDrill, drilled, drills, sentinelDrill } from './snapshots/drill';
@@ -83,7 +83,7 @@ for (const [theme, options] of taggedThemes) {
 }
 
 test('everything is reached by Tab, in the order in which it stands, with a visible focus', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(cluster(), {}, { timeline: happened.slice(0, 1) });
   const reached: string[] = [];
   for (let i = 0; i < 60; i++) {
@@ -122,7 +122,7 @@ test('everything is reached by Tab, in the order in which it stands, with a visi
 });
 
 test('the first stop leads to the nodes, and a node has the focus when its menu opens', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(cluster());
   const focusedAfter = async (...keys: string[]) => {
     for (const key of keys) await o.page.keyboard.press(key);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Browser, Disposable, Page } from 'playwright-core';
-import type { PageSnapshot, ToHost, ToPage } from '../../src/protocol';
+import type { ConsoleLayout, PageSnapshot, ToHost, ToPage } from '../../src/protocol';
 import { pageHtml } from '../../webview-ui/shell';
 import { launchBrowser } from '../lab/editor/browser';
 import { type Bundle, bundlePage } from './bundle';
@@ -30,6 +30,8 @@ export interface Options {
   readonly first?: readonly ToPage[];
   /** Whether the user has preferred the table before. */
   readonly asTable?: boolean;
+  /** How the user has left the console before. */
+  readonly consoleLayout?: ConsoleLayout;
 }
 
 /** The extension's records of a topology. */
@@ -61,7 +63,7 @@ export interface Pages {
 export async function startPages(): Promise<Pages> {
   const bundle = await bundlePage();
   let origin = '';
-  const documents: Pick<Options, 'first' | 'asTable'>[] = [];
+  const documents: Pick<Options, 'first' | 'asTable' | 'consoleLayout'>[] = [];
   const server = createServer((request, response) => {
     const answer = (type: string, body: string) =>
       response.writeHead(200, { 'content-type': type }).end(body);
@@ -77,8 +79,8 @@ export async function startPages(): Promise<Pages> {
   return {
     bundle,
     open: (options) => {
-      const { lang = 'en', first, asTable } = options ?? {};
-      const document = documents.push({ first, asTable }) - 1;
+      const { lang = 'en', first, asTable, consoleLayout } = options ?? {};
+      const document = documents.push({ first, asTable, consoleLayout }) - 1;
       return openPage(tabs, origin, `${origin}/?lang=${lang}&document=${document}`, options);
     },
     close: async () => {

@@ -41,7 +41,7 @@ async function play(o: Opened, line: string, end?: Partial<ConsoleEntry>): Promi
 const draft = ({ page }: Opened): Promise<string> => page.locator('#console-input').inputValue();
 
 test('with the keyboard alone: open, choose a node, complete, run, hear the reply, recall, cancel and leave', async () => {
-  const o = await open();
+  const o = await open({ consoleLayout: { isHidden: true } });
   const { keyboard } = o.page;
   await o.show(cluster());
   expect(await o.page.locator('.console').count()).toBe(0);

@@ -1,6 +1,6 @@
 import type { Locator } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { type Opened, pages } from './open-page';
+import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { bar, button, calls, node, shape, sidePanel } from './parts';
 import { cluster, hundredNodes } from './snapshots/cluster';
 import { fiveMinutes, writing } from './snapshots/history';
@@ -118,7 +118,7 @@ test('a click or Enter opens a node in the side panel, arrow keys move between n
 });
 
 test('a node has the menu of its row in the tree, by right-click and by its button', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(cluster());
   await o.page.evaluate(() => {
     const menus: unknown[] = [];
@@ -242,7 +242,7 @@ test('a form for moving slots outlives a page that is made anew, with what was t
 });
 
 test('who has chosen the table gets it in the next dashboard too, until another choice', async () => {
-  const o = await open({ asTable: true });
+  const o = await open({ ...NO_CONSOLE, asTable: true });
   await o.show(cluster());
   expect(await shape(o).locator('tbody tr').count()).toBe(6);
   await button(shape(o), 'Show as Table').click();
@@ -303,7 +303,7 @@ test('a replica of a replica is indented beneath it, and says whose it is', asyn
 });
 
 test('a stopped node is started from its card', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(withNode(sentinel(), 'sessions-6380', stopped));
   await o.page.screenshot({ path: 'test-results/page/stopped-card.png' });
   await button(shape(o), 'Start Node').click();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Finding } from '../../src/domain/diagnosis/rule';
 import { evaluateNow } from '../../src/domain/findings/evaluate-rules';
 import { text } from '../../src/domain/text';
-import { type Opened, pages } from './open-page';
+import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
 import { clusterWithHole } from './snapshots/cluster';
 import { NOW } from './snapshots/nodes';
@@ -134,7 +134,7 @@ test('many findings of one kind are one row, which unfolds by keyboard to each w
 });
 
 test('what can be done from here has a button, and all findings are copied with another', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   const snapshot = withNode(replication(3), 'cache-6380', paused);
   await o.show(snapshot);
   await o.send({ kind: 'findings', findings: evaluateNow({ ...snapshot, spec: undefined }, NOW) });

@@ -192,12 +192,14 @@ test('an addition that nobody finished can be finished and removed, also while t
   await o.close();
 });
 
-test('one button is obvious: a drill where all is well, a start where all is stopped, a password where one is missing', async () => {
+test('one button is obvious: Connect where all is well, a start where all is stopped, a password where one is missing', async () => {
   const o = await open();
   const primary = () => o.page.locator('.btn.primary').allTextContents();
   await o.show(cluster());
-  expect(await primary()).toEqual(['Failure Drill…']);
+  expect(await primary()).toEqual(['Connect…']);
   await o.show({ ...cluster(), origin: 'discovered' });
+  expect(await primary()).toEqual(['Connect…']);
+  await o.show(withNode(cluster(), 'orders-7000', stopped));
   expect(await primary()).toEqual([]);
   const snapshot = replication();
   await o.show({ ...snapshot, nodes: snapshot.nodes.map(stopped) });

@@ -4,13 +4,15 @@ import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/domain/diagnosis/rule';
 import { text } from '../../src/domain/text';
+import { addressOf } from '../../src/domain/topology';
 import { cutOffTexts } from './cut-off';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, shape, sidePanel } from './parts';
-import { cluster } from './snapshots/cluster';
+import { cluster, clusterFailover } from './snapshots/cluster';
+import { fiveMinutes } from './snapshots/history';
 import { measured } from './snapshots/migration';
 import { NOW } from './snapshots/nodes';
-import { withNode } from './snapshots/replication';
+import { replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { stopped } from './snapshots/states';
 import { takeover } from './snapshots/timeline';
@@ -85,8 +87,8 @@ describe.each([
     await o.close();
   });
 
-  test('at 1440×900, the steps of a failover are below the diagram, also beside a node’s details', async () => {
-    const o = await open({ ...LARGE, lang });
+  test('at 1440×900 without the console, the steps of a failover are below the diagram, also beside a node’s details', async () => {
+    const o = await open({ ...LARGE, lang, consoleLayout: { isHidden: true } });
     const steps = sidePanel(o).locator('.steps');
     await o.show(midFailover(), translations);
     await expectBelowDiagram(o, steps);
@@ -99,12 +101,12 @@ describe.each([
     await o.close();
   });
 
-  test('at 1024×700, the shards of the default cluster are in one row and in view', async () => {
+  test.each([3, 4])('at 1024×700, %i shards are in one row and in view', async (masters) => {
     const o = await open({ ...SMALL, lang });
-    await o.show(cluster(), translations);
+    await o.show(cluster({ masters }), translations);
     const shards = shape(o).locator('.shard');
     const tops = await shards.evaluateAll((all) => all.map((it) => it.getBoundingClientRect().top));
-    expect(tops).toEqual([tops[0], tops[0], tops[0]]);
+    expect(tops).toEqual(Array(masters).fill(tops[0]));
     expect(await outOfView(shards)).toEqual([]);
     expect(await cutOffTexts(o)).toEqual([]);
     await o.close();
@@ -127,7 +129,73 @@ describe.each([
   });
 });
 
-test('at 1024×700, the port of a sentinel is not broken across lines', async () => {
+const consoleOf = ({ page }: Opened): Locator => page.locator('.console');
+
+describe.each([
+  ['replication', replication(), withNode(replication(), 'cache-6379', stopped)],
+  ['sentinel', sentinel(), midFailover()],
+  ['cluster', cluster(), clusterFailover()],
+])('%s', (_, healthy, failing) => {
+  test('at 1440×900, the console fills the room, and its prompt stays in place when the master fails', async () => {
+    const o = await open(LARGE);
+    await o.show(healthy);
+    await expectBelowDiagram(o, consoleOf(o));
+    const { top, bottom } = await edges(consoleOf(o));
+    expect(top - (await edges(o.page.locator('.stage > :last-child'))).bottom).toBeLessThan(20);
+    expect(LARGE.height - bottom).toBeLessThan(20);
+    expect((await edges(sidePanel(o))).bottom).toBe(bottom);
+    const diagram = await edges(shape(o));
+    const prompt = await edges(o.page.locator('.prompt'));
+    await o.show(failing, {}, { history: fiveMinutes(failing) });
+    expect(await edges(o.page.locator('.prompt'))).toEqual(prompt);
+    if (healthy.shape === 'sentinel') expect(await edges(shape(o))).toEqual(diagram);
+    expect(await outOfView(o.page.locator('.shape .node, .steps li'))).toEqual([]);
+    await o.close();
+  });
+
+  test('every card shows its address', async () => {
+    const o = await open(SMALL);
+    await o.show(healthy);
+    const addresses = shape(o).locator('.address');
+    expect((await addresses.allTextContents()).sort()).toEqual(healthy.nodes.map(addressOf).sort());
+    expect(await outOfView(addresses)).toEqual([]);
+    await o.close();
+  });
+});
+
+test('the console goes with its room, unless it has been typed in', async () => {
+  const o = await open(LARGE);
+  await o.show(sentinel());
+  await o.page.setViewportSize(SMALL);
+  await consoleOf(o).waitFor({ state: 'detached' });
+  await o.page.setViewportSize(LARGE);
+  await o.page.locator('#console-input').fill('ROLE');
+  await o.page.setViewportSize(SMALL);
+  await o.show(sentinel());
+  expect(await o.page.locator('#console-input:focus').inputValue()).toBe('ROLE');
+  await o.close();
+});
+
+test('the next dashboard has the console as the user left it', async () => {
+  const o = await open(LARGE);
+  const next = async (): Promise<Opened> => {
+    const consoleLayout = (await o.sent()).findLast((one) => one.kind === 'consoleLayout');
+    const other = await open({ ...LARGE, consoleLayout });
+    await other.show(cluster());
+    return other;
+  };
+  await o.show(sentinel());
+  const height = Math.round((await edges(consoleOf(o))).height) + 34;
+  await o.page.getByRole('separator', { name: 'Resize Console' }).press('ArrowUp');
+  const resized = await next();
+  for (const one of [o, resized]) expect((await edges(consoleOf(one))).height).toBe(height);
+  await button(consoleOf(o), 'Hide Console').click();
+  const hidden = await next();
+  for (const one of [o, hidden]) expect(await consoleOf(one).count()).toBe(0);
+  for (const one of [o, resized, hidden]) await one.close();
+});
+
+test('at 1024×700, the port of a node is not broken across lines', async () => {
   const o = await open(SMALL);
   const longer = JSON.stringify(sentinel()).replaceAll('172.30.4.', '192.168.176.1');
   await o.show(JSON.parse(longer), undefined, { timeline: [takeover] });
@@ -141,11 +209,11 @@ test('at 1024×700, the port of a sentinel is not broken across lines', async ()
         return port.getClientRects().length;
       }),
     );
-  expect(linesOfPorts).toEqual([1, 1, 1]);
+  expect(linesOfPorts).toEqual([1, 1, 1, 1, 1, 1]);
   await o.close();
 });
 
-test('Failover and Move Slots are the last to lose their labels', async () => {
+test('Failover, Move Slots and Connect are the last to lose their labels', async () => {
   const o = await open();
   await o.show(cluster());
   const labelsAt = async (width: number): Promise<string[]> => {
@@ -154,8 +222,8 @@ test('Failover and Move Slots are the last to lose their labels', async () => {
       .locator('.btn > span')
       .evaluateAll((all) => all.filter((it) => it.clientWidth > 1).map((it) => it.textContent ?? ''));
   };
-  expect(await labelsAt(SMALL.width)).toEqual(['Failure Drill…', 'Failover…', 'Move Slots…']);
-  expect(await labelsAt(580)).toEqual(['Failover…', 'Move Slots…']);
+  expect(await labelsAt(760)).toEqual(['Failure Drill…', 'Failover…', 'Move Slots…', 'Connect…']);
+  expect(await labelsAt(580)).toEqual(['Failover…', 'Move Slots…', 'Connect…']);
   await o.close();
 });
 
@@ -181,7 +249,12 @@ test.each(THEMES)('each of four shards has a color of its own in %s', async (the
         return [...pen.getImageData(0, 0, 1, 1).data.slice(0, 3)];
       }),
     );
-  expect(new Set(colors.map(String)).size).toBe(4);
+  // After a rebalance, any two may be neighbors in the ribbon.
+  const distances = colors.flatMap((one, i) =>
+    colors.slice(i + 1).map((other) => Math.hypot(...one.map((part, at) => part - (other[at] ?? 0)))),
+  );
+  expect(distances).toHaveLength(6);
+  expect(Math.min(...distances)).toBeGreaterThan(75);
   // In gray, red, green and blue are about equal.
   for (const rgb of colors) expect(Math.max(...rgb) - Math.min(...rgb), String(rgb)).toBeGreaterThan(80);
   await o.close();

@@ -25,7 +25,7 @@ const chosenIn = (o: Opened, id: string) =>
 
 /** Each master's slots now, and what the plan would make of them, as the picture shows them. */
 const shares = async (o: Opened) =>
-  (await shape(o).locator('.node.master .more:nth-of-type(2) span:first-child').allTextContents()).map(
+  (await shape(o).locator('.node.master .more:nth-of-type(3) span:first-child').allTextContents()).map(
     (words) => words.replace(' slots', ''),
   );
 

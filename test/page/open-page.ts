@@ -4,6 +4,9 @@ import type { Bundle } from './bundle';
 
 export type { Opened };
 
+/** For tests of what an open console changes: the ids of calls, the first focus, and the cards' buttons. */
+export const NO_CONSOLE: Options = { consoleLayout: { isHidden: true } };
+
 /** One browser and one server for all test files that run one after another in a process. */
 let started: Promise<Pages> | undefined;
 

@@ -39,8 +39,10 @@ export async function facts(o: Opened): Promise<Record<string, string>> {
   return Object.fromEntries(pairs);
 }
 
-/** The calls that the page has sent to the extension, apart from its own polling. */
+/** The calls that the page has sent to the extension, apart from its own polling and the console's. */
 export const calls = async (o: Opened) =>
   (await o.sent()).flatMap((message) =>
-    message.kind === 'call' && message.call.name !== 'slotStats' ? [{ id: message.id, ...message.call }] : [],
+    message.kind === 'call' && message.call.name !== 'slotStats' && message.call.name !== 'console'
+      ? [{ id: message.id, ...message.call }]
+      : [],
   );

@@ -2,7 +2,7 @@ import type { Locator } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { IOREDIS_REOPEN } from '../../src/domain/programs/advice/client-libraries';
 import { loadAxe, violations } from './axe';
-import { type Opened, pages } from './open-page';
+import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report, sidePanel } from './parts';
 import { cluster } from './snapshots/cluster';
 import {
@@ -174,7 +174,7 @@ test('Compare shows two drills side by side, with the version and settings that 
 });
 
 test('it is copied and saved by the extension, which may refuse; the same drill concerns who is master now', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(midFailover(), {}, { timeline: drills });
   await o.send({ kind: 'open', drill: sentinelDrill.at });
   await button(report(o), 'Copy as Markdown').click();

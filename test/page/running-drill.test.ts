@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadAxe, violations } from './axe';
-import { type Opened, pages } from './open-page';
+import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report } from './parts';
 import { drilled, hungProgram, runningDrill, sentinelDrill } from './snapshots/drill';
 import { midFailover, sentinel } from './snapshots/sentinel';
@@ -19,7 +19,7 @@ const lineEnd = (o: Opened) =>
   });
 
 test('a drill is called one, with its phase and Cancel, and the line of the program moves to the new master', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(midFailover());
   await o.send({ kind: 'drill', drill: runningDrill('sessions-6379') });
   expect(await says(o)).toBe('Failure drill: sessions-6379 was killed');
@@ -44,7 +44,7 @@ test('a drill is called one, with its phase and Cancel, and the line of the prog
 });
 
 test('Run Again repeats the drill of a program, and the report makes way for it', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   const drill = { ...sentinelDrill, programs: [hungProgram], run: { command: 'npm start' } };
   await o.show(sentinel(), {}, { timeline: [drilled(drill)] });
   await o.send({ kind: 'open', drill: drill.at });

@@ -1,7 +1,7 @@
 // @module-tag long
 import { expect, test } from 'vitest';
 import type { TimelineEntry } from '../../src/domain/timeline/entry';
-import { type Opened, pages } from './open-page';
+import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, facts, node, sidePanel, throughputChart } from './parts';
 import { cluster } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
@@ -230,7 +230,7 @@ test('a node offers what its state allows, and its facts', async () => {
 });
 
 test('a button calls the extension and keeps the focus while its action runs; an error stays until it is tried again', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(replication());
   await node(o, 'cache-6379').click();
   await button(sidePanel(o), 'Stop').focus();
@@ -276,7 +276,7 @@ test.each([
 });
 
 test('the page waits for a command as long as the extension works on it, and calls silence no failure', async () => {
-  const o = await open({ clock: true });
+  const o = await open({ ...NO_CONSOLE, clock: true });
   await o.show(replication());
   await node(o, 'cache-6379').click();
   await button(sidePanel(o), 'Stop').click();
@@ -346,7 +346,7 @@ test('what happened to a node stands beneath its facts', async () => {
 test('an error can be closed, and outlasts neither the next success nor two minutes', {
   tags: ['long'],
 }, async () => {
-  const o = await open({ clock: true });
+  const o = await open({ ...NO_CONSOLE, clock: true });
   await o.show(replication());
   const what = { key: `Changed the version of all nodes. ${'Details follow. '.repeat(20)}`, args: [] };
   const success = { id: 'done', at: 1, kind: 'operation', severity: 'good', what, nodes: [] };

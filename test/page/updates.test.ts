@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { PageSnapshot, ToPage } from '../../src/protocol';
 import { diff } from '../../src/ui/panel/page-feed';
 import { growth, HALF_AN_HOUR } from './memory';
-import { pages } from './open-page';
+import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, node, shape, sidePanel } from './parts';
 import { cluster, hundredNodes } from './snapshots/cluster';
 import { fiveMinutes } from './snapshots/history';
@@ -102,7 +102,7 @@ test('when a focused button goes away, the focus goes to the selected node, in t
 });
 
 test('what only reads can be done while something else runs', async () => {
-  const o = await open();
+  const o = await open(NO_CONSOLE);
   await o.show(replication());
   await node(o, 'cache-6380').click();
   await button(sidePanel(o), 'Stop').click();

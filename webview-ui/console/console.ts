@@ -40,7 +40,7 @@ export function consolePane(scene: Scene): Child {
     'section',
     {
       key: 'console',
-      class: isReviewing ? 'console reviewing' : 'console',
+      class: `console${isReviewing ? ' reviewing' : ''}${height === undefined ? '' : ' resized'}`,
       'aria-label': t('Console'),
       css: height === undefined ? {} : { '--height': `${height}px` },
     },

@@ -76,7 +76,7 @@ export class ConsoleModel {
     private readonly redraw: () => void,
     /** Called when there is news about a command that was typed here. */
     private readonly onProgress: (entry: ConsoleEntry, before: ConsoleEntry | undefined) => void,
-    private readonly onKeep: () => void = () => {},
+    private readonly onKeep: (change: KeptConsole) => void = () => {},
     public kept?: KeptConsole | undefined,
   ) {}
 
@@ -100,7 +100,7 @@ export class ConsoleModel {
 
   keep(change: KeptConsole): void {
     this.kept = { ...this.kept, ...change };
-    this.onKeep();
+    this.onKeep(change);
     this.redraw();
   }
 

@@ -66,7 +66,7 @@ export function diagram(scene: Scene): VNode {
     'section',
     {
       key: 'shape',
-      class: 'shape',
+      class: shape === 'cluster' && !hasFewCards(scene) ? 'shape many-shards' : 'shape',
       'aria-labelledby': 'shape-title',
       after: (section) => void widthOf(section),
       on: { keydown: (event: KeyboardEvent) => onNodeKey(event, act) },
@@ -74,6 +74,9 @@ export function diagram(scene: Scene): VNode {
     ...children,
   );
 }
+
+const hasFewCards = ({ snapshot, structure }: Scene): boolean =>
+  snapshot.exercise !== undefined || structure.shards.length <= 3;
 
 function title({ snapshot, asTable }: Scene): string {
   return snapshot.shape === 'sentinel' && !asTable ? t('Who is master') : t('Nodes');
@@ -116,8 +119,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
   const heat = currentStep(scene.snapshot) ? undefined : heatView(scene);
   const width = widthOf(document.querySelector('.shape')) ?? USUAL_WIDTH;
   const fitting = (least: number) => Math.max(1, Math.floor((width + GAP) / (least + GAP)));
-  const areFew = scene.snapshot.exercise !== undefined || shards.length <= 3;
-  const least = areFew ? MIN_FEW_CARDS : MIN_CARD;
+  const least = hasFewCards(scene) ? MIN_FEW_CARDS : MIN_CARD;
   const apart = scene.snapshot.exercise ? MIN_FEW_CARDS : MIN_CARD_APART;
   const rows = shards.length <= fitting(least) ? 1 : Math.ceil(shards.length / fitting(apart));
   const masterIds = shards.map((s) => s.master?.id);

@@ -33,7 +33,8 @@ export function nodeRow(node: NodeSnapshot, scene: Scene, depth = 0): VNode {
   const role = peerReportOn(node, snapshot)?.role ?? shownRole(node);
   const isHeir = outage?.heir === node;
   const passed = keyMark(node, scene);
-  const about = withStart(lines(node, scene, depth > 0), node, scene);
+  const address = snapshot.exercise || addressOf(node) === undefined ? [] : [[addressLabel(node)]];
+  const about = [...address, ...withStart(lines(node, scene, depth > 0), node, scene)];
   const classes = [
     'node',
     role,
@@ -218,10 +219,7 @@ function figures(node: NodeSnapshot, scene: Scene): Lines {
     level !== 'ok' && level !== 'off'
       ? [el('span', { class: 'fails', title: localize(sentence) }, localize(sentence))]
       : undefined;
-  if (answer.kind === 'sentinel') {
-    const address = scene.snapshot.exercise ? [] : [[addressLabel(node)]];
-    return trouble ? [trouble] : address;
-  }
+  if (answer.kind === 'sentinel') return trouble ? [trouble] : [];
   // The word beside the name says it all.
   if (container?.state === 'paused' || container?.state === 'created') return [];
   const heard = countSlots(peerReportOn(node, scene.snapshot)?.slots ?? []);
@@ -231,14 +229,17 @@ function figures(node: NodeSnapshot, scene: Scene): Lines {
   const offset = el('span', {}, t('offset {0}', number(replication.offset)));
   if (replication.role === 'replica') {
     const lag = lagBytes(node, scene.snapshot);
-    if (trouble) return [trouble, [offset]];
+    if (trouble) return scene.snapshot.exercise ? [trouble] : [[...trouble, offset]];
     if (lag === undefined) return [[offset]];
     return [[el('span', {}, lag === 0 ? t('no lag') : t('{0} behind', formatBytes(lag))), offset]];
   }
   const keys = t('{0} keys', number(server.keys));
   const rateWords = t('{0}/s', number(server.opsPerSecond));
   const spark = !scene.snapshot.exercise && nodeSparkline(node.id, scene);
-  if (!cluster) return [trouble ?? [el('span', {}, keys), el('span', {}, rateWords), spark], [offset]];
+  if (!cluster) {
+    if (trouble) return [trouble, [offset]];
+    return [[el('span', {}, keys), el('span', {}, rateWords), !scene.snapshot.exercise && offset, spark]];
+  }
   return [
     trouble ?? [el('span', {}, slotWords(node, scene)), el('span', { class: 'wide' }, keys)],
     [rateWords, spark],

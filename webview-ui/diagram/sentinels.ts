@@ -7,7 +7,7 @@ import { nodeRow } from './node-row';
 import { shardRows } from './shard';
 
 /** Usual row height in both columns, px. All rows grow alike, so the bands between them stretch without measuring. */
-const ROW = 78;
+const ROW = 84;
 const GAP = 8;
 const WIDTH = 96;
 

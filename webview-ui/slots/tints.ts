@@ -1,4 +1,4 @@
-/** Colors of slot owners. All are cool, because green, yellow and red indicate a state. */
+/** Colors of slot owners. None is green, yellow or red, which indicate a state. */
 export const OWNERS = ['var(--o0)', 'var(--o1)', 'var(--o2)', 'var(--o3)'] as const;
 
 /** The class that sets `--o` to a shard's color. A shard keeps its color when its master changes. */

@@ -13,7 +13,7 @@ export interface ViewState {
   readonly asTable: boolean;
   /** The drill whose report replaces the diagram, identified by the time its fault began. */
   readonly drill: number | undefined;
-  /** Undefined until the user has chosen: the console is then open only in an exercise. */
+  /** Undefined until the user has chosen: the console is then open in an exercise, and where there is room. */
   readonly isConsoleOpen?: boolean | undefined;
   /** The id of the node that the console sends to. */
   readonly consoleNode?: string | undefined;

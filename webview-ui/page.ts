@@ -155,10 +155,14 @@ const act: PageActions = {
 
 const nodes = (): readonly NodeSnapshot[] => (state.kind === 'shown' ? state.snapshot.nodes : []);
 
+/** The console follows the tree to the outlined card, unless a command for its present node has been begun. */
+const consoleNodeBeside = (selected: string): string | undefined =>
+  typed.draft === '' && typed.paste.state !== 'review' ? selected : view.consoleNode;
+
 /** Unlike a click on its card, this shows a node's details in an exercise too. */
 function inspect(id: string): void {
   if (openDraft()) closeForm(() => {});
-  change({ ...view, sidePanel: { kind: 'node', id }, drill: undefined });
+  change({ ...view, sidePanel: { kind: 'node', id }, consoleNode: consoleNodeBeside(id), drill: undefined });
   reveal(root.querySelector('.side-panel .node-name'));
 }
 
@@ -209,7 +213,12 @@ function onMessage(message: ToPage): void {
     return;
   }
   if (message.kind === 'selected') {
-    if (view.sidePanel.kind === 'node') change({ ...view, sidePanel: { kind: 'node', id: message.node } });
+    if (view.sidePanel.kind === 'node')
+      change({
+        ...view,
+        sidePanel: { kind: 'node', id: message.node },
+        consoleNode: consoleNodeBeside(message.node),
+      });
     return;
   }
   if (message.kind === 'open') {

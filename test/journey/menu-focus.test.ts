@@ -24,6 +24,8 @@ journey(
     const { keyboard } = workbench.page;
 
     await frame.locator('.shape [data-node]').click();
+    // The click has led to the console.
+    await frame.locator('.shape [data-node]').focus();
     await host.evaluate(nextFocusPoll);
     for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
     await workbench.page.getByRole('menuitem', { name: 'Inspect Node' }).waitFor();

@@ -176,6 +176,16 @@ test('the console goes with its room, unless it has been typed in', async () => 
   await o.close();
 });
 
+test('the console follows the selection in the tree, unless a command has been begun', async () => {
+  const o = await open(LARGE);
+  await o.show(sentinel());
+  await o.send({ kind: 'open', inspect: 'sessions/sessions-6380' });
+  await o.page.getByRole('textbox', { name: 'Command for sessions-6380' }).fill('ROLE');
+  await o.send({ kind: 'selected', node: 'sessions/sessions-6381' });
+  expect(await consoleOf(o).locator('select').inputValue()).toBe('sessions/sessions-6380');
+  await o.close();
+});
+
 test('the next dashboard has the console as the user left it', async () => {
   const o = await open(LARGE);
   const next = async (): Promise<Opened> => {

@@ -33,7 +33,9 @@ export function nodeRow(node: NodeSnapshot, scene: Scene, depth = 0): VNode {
   const role = peerReportOn(node, snapshot)?.role ?? shownRole(node);
   const isHeir = outage?.heir === node;
   const passed = keyMark(node, scene);
-  const address = snapshot.exercise || addressOf(node) === undefined ? [] : [[addressLabel(node)]];
+  // A sentinel's card is narrow: with both its problem and its address, all cards would grow in a failover.
+  const isFull = node.answer.kind === 'sentinel' && level !== 'ok' && level !== 'off';
+  const address = snapshot.exercise || isFull || addressOf(node) === undefined ? [] : [[addressLabel(node)]];
   const about = [...address, ...withStart(lines(node, scene, depth > 0), node, scene)];
   const classes = [
     'node',

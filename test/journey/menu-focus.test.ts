@@ -27,7 +27,7 @@ journey(
     // The click has led to the console.
     await frame.locator('.shape [data-node]').focus();
     await host.evaluate(nextFocusPoll);
-    for (const key of ['Tab', 'Tab', 'Enter']) await keyboard.press(key);
+    for (const key of ['Tab', 'Enter']) await keyboard.press(key);
     await workbench.page.getByRole('menuitem', { name: 'Inspect Node' }).waitFor();
     await frame.locator('body.vscode-context-menu-visible').waitFor();
     await host.evaluate(nextFocusPoll);

@@ -295,6 +295,7 @@ export interface PageUpdate {
   /** Nodes whose addition is not finished; omitted if there are none. */
   readonly joining?: TopologySnapshot['joining'];
   readonly exercise?: TopologySnapshot['exercise'];
+  readonly activities?: TopologySnapshot['activities'];
 }
 
 /** Messages from the extension to the page. */

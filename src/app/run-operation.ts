@@ -1,6 +1,7 @@
+import { isStopped } from '../domain/capabilities';
 import { Cancelled, errorMessage, Failure, withCause } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
-import type { TopologySnapshot } from '../domain/snapshot';
+import type { Effects, TopologySnapshot } from '../domain/snapshot';
 import { isReadOnly } from '../domain/sources';
 import { type Text, text } from '../domain/text';
 import type { Severity } from '../domain/timeline/entry';
@@ -22,6 +23,10 @@ interface Ending {
 interface Shown<T> {
   /** Shown to anyone who tries to start another operation on the topology. */
   readonly doing: Text;
+  /** What it does on purpose, which views then show as `doing`. Without them, it explains no symptom. */
+  readonly effects?: Effects | undefined;
+  /** For an operation that also returns when it was canceled. */
+  readonly hasSucceeded?: (result: T) => boolean;
   /**
    * Whether the topology is locked meanwhile; true by default. False for fault injection, which must be possible at any
    * time, and for operations that only read. With `ifNeeded`, the operation gets `withLock`, and decides itself.
@@ -47,7 +52,15 @@ interface Shown<T> {
 export async function runOperation<O extends OperationContext, T>(
   app: Application,
   topology: TopologySnapshot,
-  { doing, exclusive = true, startsNodes, leavesNothing = false, entry }: Shown<T>,
+  {
+    doing,
+    effects,
+    hasSucceeded = () => true,
+    exclusive = true,
+    startsNodes,
+    leavesNothing = false,
+    entry,
+  }: Shown<T>,
   operation: O,
   act: (operation: O) => Promise<T>,
 ): Promise<T> {
@@ -58,7 +71,19 @@ export async function runOperation<O extends OperationContext, T>(
       text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
     );
   if (!leavesNothing) await keepTopology(app, topology, operation);
-  const acted = (own: O) => (leavesNothing ? whileReading(app, topology, () => act(own)) : act(own));
+  const acted = async (own: O): Promise<T> => {
+    const end = effects && monitor.store.activities.begin(topology.id, doing, effects);
+    const giveUp = (): void => end?.(false);
+    own.signal.addEventListener('abort', giveUp);
+    try {
+      const result = await (leavesNothing ? whileReading(app, topology, () => act(own)) : act(own));
+      end?.(hasSucceeded(result) && !isStopped(monitor.store.get(topology.id) ?? topology));
+      return result;
+    } finally {
+      own.signal.removeEventListener('abort', giveUp);
+      giveUp();
+    }
+  };
   const told = async (own: O): Promise<T> => {
     const result = await (entry
       ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))

@@ -334,6 +334,31 @@ export interface Doubt {
   readonly isUnlikely?: boolean;
 }
 
+/** What an operation does on purpose, by node id. */
+export interface Effects {
+  readonly starts?: readonly string[];
+  readonly stops?: readonly string[];
+  /** The members and sentinels of shards whose master changes, or is away for a moment. */
+  readonly switches?: readonly string[];
+  /** Sentinels that are made to forget a node, and then have to find each other again. */
+  readonly resets?: readonly string[];
+  /** Nodes whose data is replaced, and their sentinels. */
+  readonly loads?: readonly string[];
+  /** The whole topology is removed, so nothing about it matters any more. */
+  readonly removesAll?: boolean;
+  /** Slots that change hands, or whose master is away for a moment. */
+  readonly slots?: readonly SlotRange[];
+}
+
+/** An operation that is running, or whose servers are still settling. Times are in ms since 1970. */
+export interface Activity {
+  readonly doing: Text;
+  readonly effects: Effects;
+  readonly since: number;
+  /** Set once it has succeeded. */
+  readonly endedAt?: number;
+}
+
 export interface TopologySnapshot {
   readonly id: string;
   readonly name: string;
@@ -367,6 +392,8 @@ export interface TopologySnapshot {
   readonly doubt?: Doubt | undefined;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
   readonly joining?: readonly JoiningNode[];
+  /** Only for views (health/shown-state.ts): no verdict depends on them. Absent if there are none. */
+  readonly activities?: readonly Activity[] | undefined;
   /** Changes whenever anything in the snapshot does. */
   readonly revision: number;
 }

@@ -8,9 +8,10 @@ import { errorMessage, throwIfCancelled } from '../domain/failure';
 import type { FirstSeen } from '../domain/findings/evaluate-rules';
 import type { Gap } from '../domain/findings/inputs';
 import type { FailoverCondition } from '../domain/findings/outlook/failover-outlook';
+import { shownState } from '../domain/health/shown-state';
 import type { Log } from '../domain/log';
 import type { NodeEvidence } from '../domain/observed/evidence';
-import type { TopologySnapshot } from '../domain/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { homeOf, isReadOnly, runnerOf } from '../domain/sources';
 import type { Text } from '../domain/text';
 import { getOrCreate } from '../domain/util/cache';
@@ -62,6 +63,8 @@ const NONE: readonly Finding[] = [];
 interface TopologyDiagnostics {
   evidence: Map<string, { readonly container: string | undefined; readonly evidence: NodeEvidence }>;
   gatheredAt: number;
+  /** The operations as they were when the evidence was gathered. */
+  gatheredDuring?: TopologySnapshot['activities'];
   mark: string;
   gathering: Promise<void> | undefined;
   since: FirstSeen;
@@ -91,6 +94,7 @@ export class Diagnostics {
   /** Reports the id of a topology whose findings changed. */
   readonly onChange = this.#changed.subscribe;
   readonly #timer: NodeJS.Timeout;
+  readonly #unsubscribe: () => void;
   #loaded: Rules | undefined;
 
   /** @param isMoving whether this window is moving a topology's slots, in which case open slots are intentional */
@@ -99,6 +103,9 @@ export class Diagnostics {
     this.#isMoving = isMoving;
     this.#timer = setInterval(() => this.#tick(), JUDGE_MS);
     this.#timer.unref();
+    this.#unsubscribe = source.store.subscribe((change) => {
+      for (const id of change.kind === 'topology' ? [change.id] : this.#cases.keys()) this.#keepCurrent(id);
+    });
   }
 
   /** A topology's findings, most severe first. Empty if it has not been evaluated. */
@@ -168,6 +175,7 @@ export class Diagnostics {
 
   dispose(): void {
     clearInterval(this.#timer);
+    this.#unsubscribe();
     this.#changed.dispose();
   }
 
@@ -180,9 +188,15 @@ export class Diagnostics {
         this.#forgetOld(topology.id);
         continue;
       }
-      const { gatheredAt, mark, gathering, judged, judgedAt, since } = this.#case(topology.id);
+      const { gatheredAt, gatheredDuring, mark, gathering, judged, judgedAt, since } = this.#case(
+        topology.id,
+      );
       const age = now() - gatheredAt;
-      const changed = age > SOONEST_MS && mark !== evidenceFingerprint(topology);
+      // However an operation has ended, the evidence from before that is outdated.
+      const changed =
+        (!topology.activities && gatheredDuring?.some(({ endedAt }) => endedAt === undefined)) ||
+        topology.activities?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
+        (age > SOONEST_MS && mark !== evidenceFingerprint(topology));
       if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || changed)) {
         this.#gather(topology, true).catch((error: unknown) =>
           this.#source.log.debug(`evidence of ${topology.name}: ${errorMessage(error)}`),
@@ -192,7 +206,33 @@ export class Diagnostics {
       const isDue =
         topology !== judged || now() - judgedAt >= roundMs(JUDGE_MS, topology.nodes.length) - JUDGE_MS / 2;
       if (isDue) this.#judge(topology.id);
+      this.#forgetSettled(topology);
     }
+  }
+
+  /** A problem must not be shown beside answers that refute it, not even until the next tick. */
+  #keepCurrent(id: string): void {
+    const { judged, findings = NONE } = this.#cases.get(id) ?? {};
+    if (!judged || findings.every(({ severity }) => severity === 'info')) return;
+    const topology = this.#source.store.get(id);
+    if (!topology || !this.#source.isLookedAt(id)) return;
+    const isSame = (node: NodeSnapshot, i: number): boolean =>
+      node === judged.nodes[i] || standingOf(node) === standingOf(judged.nodes[i]);
+    if (topology.nodes.length !== judged.nodes.length || !topology.nodes.every(isSame)) this.#judge(id);
+  }
+
+  /** An operation is over once the answers and the evidence from after its end leave nothing to explain. */
+  #forgetSettled(topology: TopologySnapshot): void {
+    const { gathering, gatheredAt, mark, findings } = this.#case(topology.id);
+    if (!topology.activities || gathering || mark !== evidenceFingerprint(topology)) return;
+    const seenAt = Math.min(
+      gatheredAt,
+      ...topology.nodes.flatMap(({ answer }) => ('at' in answer ? answer.at : [])),
+    );
+    if (shownState(topology, findings).isExplained) return;
+    for (const activity of topology.activities)
+      if (activity.endedAt !== undefined && activity.endedAt < seenAt)
+        this.#source.store.activities.forget(activity);
   }
 
   #case(id: string): TopologyDiagnostics {
@@ -248,8 +288,9 @@ export class Diagnostics {
     const now = this.#source.now();
     const since = now - at.judgedAt > BREAK_MS ? new Map() : at.since;
     const examined = this.#withEvidence(topology);
-    // Evidence from before a node answered lacks its settings, which would read as a refusal.
-    const isCurrent = !at.gathering && at.mark === evidenceFingerprint(topology);
+    // Evidence from before a node answered lacks its settings, which would read as a refusal. So may evidence from the
+    // middle of an operation.
+    const isCurrent = !topology.activities && !at.gathering && at.mark === evidenceFingerprint(topology);
     const notChecked = isCurrent
       ? rules.describeGaps(rules.gapsIn(examined, rules.ALL_RULES))
       : at.notChecked;
@@ -292,6 +333,7 @@ export class Diagnostics {
   async #round(topology: TopologySnapshot, at: TopologyDiagnostics, isRoutine: boolean): Promise<void> {
     const { log, now, store } = this.#source;
     at.gatheredAt = now();
+    at.gatheredDuring = topology.activities;
     at.mark = evidenceFingerprint(topology);
     const { doubtfulSlots, gatherEvidence } = await this.#load();
     const engine = await this.#source.connect?.();
@@ -330,6 +372,13 @@ export class Diagnostics {
       await Promise.all(some);
     }
   }
+}
+
+/** What a node's row says about it. */
+function standingOf(node: NodeSnapshot | undefined): string | undefined {
+  if (node?.answer.kind !== 'data') return node && `${node.container?.state} ${node.answer.kind}`;
+  const { replication, cluster } = node.answer;
+  return `${replication.role === 'replica' ? replication.link : 'master'} ${cluster?.state}`;
 }
 
 /** A new problem is checked again soon, then less and less often: it may pass, or its cause may reach the log later. */

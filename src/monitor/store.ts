@@ -5,6 +5,7 @@ import type { Failure } from '../domain/failure';
 import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { deepEqual } from '../domain/util/deep-equal';
 import { Emitter } from '../domain/util/emitter';
+import { Activities } from './activities';
 
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
@@ -36,6 +37,13 @@ export class Store {
   readonly #stepsDone = new Emitter<string>();
   /** Reports the id of a topology whose nodes' answers have completed a step of its exercise. */
   readonly onStepDone = this.#stepsDone.subscribe;
+  readonly activities = new Activities((id) => {
+    const before = this.#topologies.get(id);
+    if (!before) return;
+    const after = this.#withActivities({ ...before, revision: before.revision + 1 });
+    this.#topologies = new Map(this.#topologies).set(id, after);
+    this.#changes.emit({ kind: 'topology', id, nodes: [] });
+  });
 
   get engine(): EngineStatus {
     return this.#engine;
@@ -107,7 +115,9 @@ export class Store {
    * @param complete false while containers are still being examined, as there may be more topologies
    */
   setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
-    this.#topologies = new Map(topologies.map((t) => [t.id, this.#withExercise(t)]));
+    const listed = topologies.map((t) => this.#withExercise(t));
+    for (const topology of listed) this.activities.compare(this.get(topology.id), topology);
+    this.#topologies = new Map(listed.map((t) => [t.id, this.#withActivities(t)]));
     this.#listed ||= complete;
     this.#changes.emit({ kind: 'list' });
   }
@@ -177,6 +187,11 @@ export class Store {
       this.#withExercise({ ...before, revision: before.revision + 1 }),
     );
     this.#changes.emit({ kind: 'list' });
+  }
+
+  #withActivities(topology: TopologySnapshot): TopologySnapshot {
+    const activities = this.activities.of(topology);
+    return activities || topology.activities ? { ...topology, activities } : topology;
   }
 
   /** Converting a topology to another shape ends its exercise. */

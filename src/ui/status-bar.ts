@@ -1,9 +1,8 @@
 import { Disposable, StatusBarAlignment, type StatusBarItem, ThemeColor, window } from 'vscode';
 import { runningDrills } from '../app/drill/running-drills';
 import type { TopologyLocks } from '../app/locks/topology-locks';
-import type { Finding } from '../domain/diagnosis/rule';
-import { outageOf } from '../domain/health/outage';
-import { diagnosedHealth, shortDiagnosis } from '../domain/health/topology-health';
+import { isAlarm, type ShownState, shownOutage, shownState } from '../domain/health/shown-state';
+import { shortDiagnosis } from '../domain/health/topology-health';
 import type { Level, TopologySnapshot } from '../domain/snapshot';
 import type { EngineSessions, Session } from '../monitor/engine-sessions';
 import type { CommandId } from './commands/command-ids';
@@ -91,20 +90,20 @@ export class StatusBar implements Disposable {
   }
 
   #statusOf({ topology, session }: { topology: TopologySnapshot; session: Session }): Status {
-    const findings = session.diagnostics.of(topology.id);
-    const { level, sentence } = diagnosedHealth(topology, findings);
+    const state = shownState(topology, session.diagnostics.of(topology.id));
+    const { level, sentence } = state.health;
     const tooltip = named(topology, localize(sentence));
     // An outage that a drill causes is intended, and must not look like a real one.
     if (runningDrills.of(topology.id))
       return { level: 'pending', words: t('Failure drill on {0}', topology.name), tooltip };
     const doing = this.#locks.doing(topology);
-    if (doing && level !== 'error')
+    if (doing && !isAlarm(level))
       return { level: 'pending', words: fitting(localize(doing), topology, 'pending'), tooltip };
     return {
       level,
-      words: fitting(diagnosis(topology, findings, level), topology, level),
+      words: fitting(diagnosis(topology, state), topology, level),
       tooltip,
-      ...exerciseIcon(level, topology),
+      ...(!state.doing && exerciseIcon(level, topology)),
     };
   }
 }
@@ -114,11 +113,11 @@ export class StatusBar implements Disposable {
  */
 function diagnosis(
   topology: TopologySnapshot,
-  findings: readonly Finding[],
-  level: Level,
+  { health: { level, sentence }, findings, doing, isExplained }: ShownState,
 ): string | undefined {
   if (level === 'ok') return undefined;
-  const outage = level === 'error' ? outageOf(topology) : undefined;
+  if (doing || isExplained) return named(topology, localize(sentence));
+  const outage = level === 'error' ? shownOutage(topology) : undefined;
   return named(topology, localize(outage?.sentence ?? shortDiagnosis(topology, findings.slice(0, 1))));
 }
 

@@ -1,7 +1,9 @@
 import { isStopped } from '../../src/domain/capabilities';
 import { formatBytes } from '../../src/domain/format';
+import { isBeingRemoved } from '../../src/domain/health/explained';
 import { failoverCourses } from '../../src/domain/health/failover-progress';
 import { isBeingDemoted, troubles } from '../../src/domain/health/node-health';
+import { isAlarm } from '../../src/domain/health/shown-state';
 import { openSlots } from '../../src/domain/slots/slot-owners';
 import type { Answer, TopologyState } from '../../src/domain/snapshot';
 import { lagBytes, observedRole, rightfulMaster } from '../../src/domain/topology';
@@ -56,10 +58,11 @@ function content(scene: Scene): Header {
         [t('What to do'), t('Start Docker, or check your connection to it.')],
       ),
     };
+  if (isBeingRemoved(snapshot)) return { tone: 'busy', says: whole, cells: told() };
   if (snapshot.state !== 'complete') return unfinished(snapshot.state, scene);
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
   const moving = migrationHeader(openSlots(snapshot), scene);
-  if (moving) return moving;
+  if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {
     const { since, sentence, clientsSee, lost, isFailingOver } = outage;
     // Starting a master does not help if its log says why it cannot run.
@@ -79,9 +82,12 @@ function content(scene: Scene): Header {
       ),
     };
   }
+  if (scene.doing && !snapshot.joining?.length)
+    return { tone: 'busy', says: whole, aside: [findingsButton(scene), live(scene)], cells: figures(scene) };
   const [course] = failoverCourses(snapshot);
   const master = scene.structure.shards[0]?.master;
-  if (course && master && course.of !== master.name && snapshot.shape !== 'cluster')
+  const isDisturbed = scene.isInTransition && isAlarm(health.level);
+  if (!isDisturbed && course && master && course.of !== master.name && snapshot.shape !== 'cluster')
     return {
       tone: 'busy',
       says: t('{0} is now master; the other nodes are being reconfigured', master.name),
@@ -114,6 +120,20 @@ function content(scene: Scene): Header {
   };
 }
 
+/** The header of an operation keeps its progress and its buttons, but a problem comes first. */
+function withProblem(busy: Header, scene: Scene): Header {
+  const { health, outage } = scene;
+  if (health.level !== 'warning' && health.level !== 'error') return busy;
+  const title = localize(health.sentence);
+  return {
+    ...busy,
+    tone: outage ? 'outage' : health.level,
+    says: outage ? localize(outage.sentence) : troubleOf(scene, title),
+    title,
+    aside: [findingsButton(scene), ...(busy.aside ?? [])],
+  };
+}
+
 /**
  * Nodes being added, or left over from an interrupted addition. They are not members yet, so nothing else on the page
  * shows them. An interrupted addition takes precedence over problems that it may have caused.
@@ -125,7 +145,7 @@ function addedNodes(scene: Scene): Header | undefined {
   if (!first) return undefined;
   const names = joining.map((n) => n.name).join(', ');
   if (joining.every((n) => n.state === 'joining'))
-    return health.level === 'ok'
+    return health.level === 'ok' || scene.doing
       ? { tone: 'busy', says: t('Being added: {0}', names), aside: [live(scene)], cells: figures(scene) }
       : undefined;
   if (health.level !== 'ok' && health.level !== 'warning') return undefined;
@@ -169,7 +189,8 @@ function afterTakeover({ events, asOf, snapshot, findings, healthOf }: Scene, tr
 }
 
 /** The worst problem; the side panel lists all of them. */
-const troubleOf = ({ findings, health, snapshot }: Scene, whole: string): string => {
+const troubleOf = ({ findings, health, snapshot, isExplained }: Scene, whole: string): string => {
+  if (isExplained) return whole;
   const [worst] = findings.filter((f) => f.severity !== 'info');
   if (worst && health.level !== 'off') return localize(worst.what);
   const demoted = snapshot.nodes.find((node) => isBeingDemoted(node, snapshot));
@@ -210,7 +231,7 @@ function unfinished(state: Exclude<TopologyState, 'complete'>, scene: Scene): He
   switch (state) {
     case 'creating':
       return {
-        tone: 'busy',
+        tone: isAlarm(scene.health.level) ? 'warning' : 'busy',
         says,
         cells: told([t('What happens'), t('Nodes appear here as they start.')]),
       };

@@ -2,10 +2,20 @@ import type { ShownStart } from '../../src/domain/compose/next-start';
 import type { Finding } from '../../src/domain/diagnosis/rule';
 import type { DrillReport } from '../../src/domain/drill/drill-result';
 import type { RunningDrill } from '../../src/domain/drill/running-drill';
+import { isBeingWired } from '../../src/domain/exercise/progress';
 import type { FailoverCondition } from '../../src/domain/findings/outlook/failover-outlook';
+import { explainNode } from '../../src/domain/health/explained';
 import { nodeHealth } from '../../src/domain/health/node-health';
-import { healthDuring, type Outage, outageOf } from '../../src/domain/health/outage';
-import { diagnosedHealth, healthWithFindings } from '../../src/domain/health/topology-health';
+import type { Outage } from '../../src/domain/health/outage';
+import {
+  awaitsMaster,
+  isAlarm,
+  isInTransition,
+  shownNodeHealth,
+  shownOutage,
+  shownState,
+} from '../../src/domain/health/shown-state';
+import { healthWithFindings } from '../../src/domain/health/topology-health';
 import type { OutagePeriod } from '../../src/domain/history/outage-log';
 import type { ConnectedProgram } from '../../src/domain/programs/program-identity';
 import type { ProgramsReport } from '../../src/domain/programs/program-impact';
@@ -14,7 +24,9 @@ import { isReadOnly } from '../../src/domain/sources';
 import { type Text, text } from '../../src/domain/text';
 import {
   hasContainer,
+  leaderOf,
   membersOf,
+  type Shard,
   type TopologyStructure,
   topologyStructure,
 } from '../../src/domain/topology';
@@ -41,6 +53,14 @@ export interface Scene {
   readonly snapshot: TopologySnapshot;
   readonly structure: TopologyStructure;
   readonly health: Health;
+  /** The operation that is shown in place of the health. */
+  readonly doing?: Text | undefined;
+  /** Whether the health leaves out symptoms that an operation explains. */
+  readonly isExplained: boolean;
+  /** Whether an operation explains the slots that have no owner, or several. */
+  readonly isInTransition: boolean;
+  /** Whether a shard lacks its master, and no operation is the reason. */
+  readonly isBroken: (shard: Shard) => boolean;
   readonly healthOf: (node: NodeSnapshot) => Health;
   /** What clients currently cannot do; undefined if they are not affected. */
   readonly outage: Outage | undefined;
@@ -122,6 +142,32 @@ const withoutVerdicts = (shown: Shown): Shown => ({
   nextStart: undefined,
 });
 
+/** The connection error of a node that is starting or stopping would only alarm. */
+function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
+  if (!snapshot.activities) return snapshot;
+  const nodes = snapshot.nodes.map(
+    (node): NodeSnapshot =>
+      node.answer.kind === 'unreachable' && explainNode(node, snapshot)
+        ? { ...node, answer: { kind: 'pending' } }
+        : node,
+  );
+  return { ...snapshot, nodes };
+}
+
+/** While a learner connects a cluster, only a node that says so is the replica of another. */
+function structureOf(snapshot: TopologySnapshot): TopologyStructure {
+  const structure = topologyStructure(snapshot);
+  const isUnpaired = snapshot.exercise && (snapshot.state === 'creating' || isBeingWired(snapshot));
+  if (snapshot.shape !== 'cluster' || !isUnpaired) return structure;
+  const shards = structure.shards.flatMap((shard): Shard[] => [
+    { ...shard, replicas: shard.replicas.filter(({ answer }) => answer.kind === 'data') },
+    ...shard.replicas
+      .filter(({ answer }) => answer.kind !== 'data')
+      .map((node) => ({ key: node.id, master: undefined, replicas: [node] })),
+  ]);
+  return { ...structure, shards: shards.filter((shard) => membersOf(shard).length > 0) };
+}
+
 export function makeScene(
   state: Shown,
   { sidePanel, asTable, drill, isConsoleOpen, consoleNode }: ViewState,
@@ -130,12 +176,20 @@ export function makeScene(
   act: PageActions,
 ): Scene {
   const shown = state.trouble ? withoutVerdicts(state) : state;
-  const { snapshot, events, findings, trouble } = shown;
-  const structure = topologyStructure(snapshot);
-  const outage = trouble ? undefined : outageOf(snapshot);
+  const { snapshot: observed, events, trouble, conditions = [] } = shown;
+  const verdict = shownState(observed, shown.findings);
+  const { findings } = verdict;
+  const snapshot = withoutExpectedErrors(observed);
+  const structure = structureOf(snapshot);
+  // A failover is held off on purpose during some operations.
+  const isOutlookPassing =
+    isInTransition(observed) &&
+    !isAlarm(verdict.health.level) &&
+    conditions.some(({ outcome }) => outcome !== 'confirmed');
+  const outage = trouble ? undefined : shownOutage(observed);
   const healthOf = (node: NodeSnapshot): Health =>
-    trouble ? UNKNOWN : healthWithFindings(node.id, healthDuring(outage, node, snapshot), findings);
-  const health = new Map(snapshot.nodes.map((n) => [n.id, healthOf(n)]));
+    trouble ? UNKNOWN : healthWithFindings(node.id, shownNodeHealth(node, observed), findings);
+  const health = new Map(observed.nodes.map((n) => [n.id, healthOf(n)]));
   const selected = sidePanel.kind === 'node' ? snapshot.nodes.find((n) => n.id === sidePanel.id) : undefined;
   const hasConsole = !isReadOnly(snapshot) && snapshot.state === 'complete';
   const choices =
@@ -146,7 +200,11 @@ export function makeScene(
     console: model,
     consoleNode: choices.find(({ id }) => id === consoleNode) ?? choices[0],
     structure,
-    health: diagnosedHealth(snapshot, findings),
+    snapshot,
+    ...verdict,
+    conditions: isOutlookPassing ? [] : conditions,
+    isInTransition: isInTransition(observed),
+    isBroken: (shard) => !leaderOf(shard, snapshot) && !awaitsMaster(shard, observed),
     healthOf: (node) => health.get(node.id) ?? nodeHealth(node, snapshot),
     outage,
     // If the selected node was removed, the side panel shows the activity.

@@ -125,6 +125,7 @@ function merge(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot
     nodes: complete,
     joining: update.joining ?? [],
     exercise: update.exercise,
+    activities: update.activities,
   };
 }
 

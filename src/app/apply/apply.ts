@@ -9,6 +9,7 @@ import { portDifferences } from '../../domain/apply/differences';
 import { effectiveDifferences, overrideRemarks } from '../../domain/apply/overridden';
 import type { ApplyRequest } from '../../domain/apply/wanted-spec';
 import { Failure } from '../../domain/failure';
+import { restarting } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { ProgramImpact } from '../../domain/programs/program-impact';
 import type { RestartCheck } from '../../domain/restart/restart-plan';
@@ -111,7 +112,9 @@ export async function applyChange(
       return { severity: 'good' as const, what: all ? text('{0}. {1}', summary, all) : summary };
     },
   };
-  return runOperation(app, topology, { doing, entry }, operation, async (own) => {
+  const restarts = agreed.steps.some(({ kind }) => kind === 'restart');
+  const effects = restarts ? restarting(topology, entry.nodes) : undefined;
+  return runOperation(app, topology, { doing, effects, entry }, operation, async (own) => {
     const plan = await prepareApply(monitor, topology.id, request, own, agreed);
     if (!isAgreed(plan, agreed))
       throw new Failure(text('{0} has changed since the plan was made', topology.name), {

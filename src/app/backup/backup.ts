@@ -2,6 +2,7 @@ import { type Backup, totalBytes, totalKeys } from '../../domain/backup/backup';
 import { assertPossible } from '../../domain/conditions';
 import { existing } from '../../domain/failure';
 import { formatBytes, formatCount } from '../../domain/format';
+import { loading } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
@@ -31,7 +32,8 @@ export async function createBackup(
 ): Promise<Text> {
   assertPossible(await app.at(topology.id).monitor.query(topology.id), 'backUp');
   const doing = text('Backing up the data of {0}', topology.name);
-  const made = await runOperation(app, topology, { doing, leavesNothing: true }, operation, async (own) =>
+  const shown = { doing, effects: {}, leavesNothing: true };
+  const made = await runOperation(app, topology, shown, operation, async (own) =>
     create(app.monitor, topology.id, name, own, await keyHolders(app.monitor, topology.id)),
   );
   const keys = formatCount(totalKeys(made));
@@ -57,8 +59,12 @@ const restoreInto = (
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<Restored> =>
-  runOperation(app, topology, { doing: text('Restoring data into {0}', topology.name) }, operation, (own) =>
-    restore(app.monitor, backup, topology.id, own),
+  runOperation(
+    app,
+    topology,
+    { doing: text('Restoring data into {0}', topology.name), effects: loading(topology) },
+    operation,
+    (own) => restore(app.monitor, backup, topology.id, own),
   );
 
 /**
@@ -120,7 +126,7 @@ export async function importData(
   const imported = await runOperation(
     app,
     topology,
-    { doing },
+    { doing, effects: loading(topology) },
     operation,
     async (own) =>
       (isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||

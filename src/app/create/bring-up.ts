@@ -1,5 +1,6 @@
 import { startableNodes } from '../../domain/capabilities';
 import { Failure } from '../../domain/failure';
+import { starting } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
@@ -71,10 +72,11 @@ export async function bringUp(
   // A new topology needs no lock: nobody else knows it yet.
   if (!there) return act(operation);
   if (password !== undefined && there.state === 'complete') await assertPassword(app, there, password);
-  const starting = startableNodes(there);
+  const stopped = startableNodes(there).map(({ id }) => id);
   const shown = {
     doing: text('Bringing up {0}', spec.name),
-    startsNodes: starting.length > 0,
+    effects: starting(there, stopped),
+    startsNodes: stopped.length > 0,
     exclusive: there.state === 'partial' || there.missing !== undefined || ('ifNeeded' as const),
   };
   const result = await runOperation(app, there, shown, operation, act);

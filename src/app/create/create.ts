@@ -128,7 +128,7 @@ export async function removeTopology(
   // That it was first taken away from the runs matters only if it stays.
   const kept: Text[] = [];
   try {
-    const shown = { doing: text('Removing {0}', topology.name) };
+    const shown = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
     const onKept = (what: Text): void => void kept.push(what);
     await runOperation(app, topology, shown, { ...operation, onKept }, (own) =>
       remove(app.monitor, topology.id, own),

@@ -2,6 +2,7 @@ import type { FailoverOutcome, NodeRef, Promotion } from '../../domain/failover/
 import { planFailover, shardFor } from '../../domain/failover/plan-failover';
 import { Failure } from '../../domain/failure';
 import { formatBytes, formatDuration } from '../../domain/format';
+import { switching } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
@@ -63,7 +64,8 @@ function onTimeline(
     app.timeline.note(topology.id, { severity, what, nodes, part: { role, shard } });
   const begin = (what: Text) =>
     app.timeline.note(topology.id, { severity: 'info', what, nodes, part: { role: 'begin', shard, old } });
-  return runOperation(app, topology, { doing }, operation, async (own) => {
+  const effects = switching(topology, nodes);
+  return runOperation(app, topology, { doing, effects }, operation, async (own) => {
     let begun = false;
     const step = (what: Text) => {
       own.step(what);

@@ -1,6 +1,7 @@
 import type { Capability } from '../../domain/capabilities';
+import { restarting, starting, stopping } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { Effects, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import type { EngineAction } from '../../domain/timeline/timeline-event';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -48,6 +49,7 @@ interface NodeAction {
   readonly confirm: Confirmation;
   readonly doing: (who: Text) => Text;
   readonly done: (who: Text) => Text;
+  readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => Effects | undefined;
   readonly gathers: readonly EngineAction[];
   /** Whether the topology is locked while the action runs. */
   readonly isExclusive: (monitor: EngineMonitor, nodes: readonly ChosenNode[]) => boolean | 'ifNeeded';
@@ -64,6 +66,7 @@ export const NODE_ACTIONS = {
     confirm: confirmStarted,
     doing: (who) => text('Starting {0}', who),
     done: (who) => text('Started {0}', who),
+    effects: starting,
     gathers: ['start'],
     isExclusive: (monitor, nodes) =>
       toRebuild(
@@ -78,6 +81,7 @@ export const NODE_ACTIONS = {
     confirm: confirmStopped,
     doing: (who) => text('Stopping {0}', who),
     done: (who) => text('Stopped {0}', who),
+    effects: stopping,
     gathers: ['end'],
     isExclusive: () => true,
   },
@@ -87,6 +91,7 @@ export const NODE_ACTIONS = {
     confirm: confirmStarted,
     doing: (who) => text('Restarting {0}', who),
     done: (who) => text('Restarted {0}', who),
+    effects: restarting,
     gathers: ['end', 'start'],
     isExclusive: () => true,
   },
@@ -137,7 +142,7 @@ export async function actOnNodes(
   operation: OperationContext,
   options: StopOptions = {},
 ): Promise<readonly Remark[]> {
-  const { run, confirm, doing, done, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
+  const { run, confirm, doing, done, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
   const topologies = new Map(chosen.map(({ topology }) => [topology.id, topology]));
   const ids = chosen.map(({ node }) => node.id);
   const resume = async (wanted?: readonly string[]): Promise<Remark[]> => {
@@ -165,6 +170,7 @@ export async function actOnNodes(
     };
     const shown = {
       doing: doing(who),
+      effects: effects?.(topology, ids),
       exclusive: isExclusive(app.monitor, here),
       startsNodes: gathers.includes('start'),
       entry: { nodes: here.map(({ node }) => node.id), gathers, ended },

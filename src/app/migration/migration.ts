@@ -1,4 +1,5 @@
 import { Cancelled, errorMessage, existing, Failure, withCause } from '../../domain/failure';
+import { closing, moving } from '../../domain/health/effects';
 import { LossRefused } from '../../domain/loss';
 import {
   type MigrationEnd,
@@ -11,7 +12,7 @@ import { areWorthKeeping } from '../../domain/migration/move-back';
 import { type Move, movesProblem } from '../../domain/migration/moves';
 import type { OperationContext } from '../../domain/operation-context';
 import type { SlotStats } from '../../domain/slots/slot-stats';
-import type { TopologySnapshot } from '../../domain/snapshot';
+import type { Effects, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { finishMigration as finish, undoMigration as undo } from '../../operations/migration/close-migration';
 import { estimateMigration as estimate, slotHeat as heat } from '../../operations/migration/estimate';
@@ -48,7 +49,7 @@ export const moveSlots = (
   method: MoveMethod | undefined,
   operation: OperationContext,
 ): Promise<MigrationResult> =>
-  run(app, topology, text('Moving slots in {0}', topology.name), operation, (own) =>
+  run(app, topology, text('Moving slots in {0}', topology.name), moving(moves), operation, (own) =>
     move(
       app.monitor,
       app.migrations,
@@ -65,8 +66,13 @@ export const finishMigration = (
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<MigrationResult> =>
-  run(app, topology, text('Finishing the migration in {0}', topology.name), operation, (own) =>
-    finish(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+  run(
+    app,
+    topology,
+    text('Finishing the migration in {0}', topology.name),
+    closing(topology),
+    operation,
+    (own) => finish(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
   );
 
 /** Moves every open slot back to its source. @throws Failure, Cancelled */
@@ -75,8 +81,13 @@ export const undoMigration = (
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<MigrationResult> =>
-  run(app, topology, text('Undoing the migration in {0}', topology.name), operation, (own) =>
-    undo(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+  run(
+    app,
+    topology,
+    text('Undoing the migration in {0}', topology.name),
+    closing(topology),
+    operation,
+    (own) => undo(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
   );
 
 /** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
@@ -84,11 +95,13 @@ function run(
   app: Application,
   topology: TopologySnapshot,
   doing: Text,
+  effects: Effects,
   operation: OperationContext,
   act: (operation: OperationContext) => Promise<MigrationResult>,
 ): Promise<MigrationResult> {
   const { monitor, migrations, timeline } = app;
-  return runOperation(app, topology, { doing }, operation, async (own) => {
+  const hasSucceeded = ({ outcome }: MigrationResult): boolean => outcome === 'done';
+  return runOperation(app, topology, { doing, effects, hasSucceeded }, operation, async (own) => {
     const endEntry = timeline.begin(topology.id, { what: doing, nodes: [], gathers: [], topic: 'slots' });
     const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly Move[] = []) => {
       const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';

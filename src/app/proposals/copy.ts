@@ -3,6 +3,7 @@ import { suggestedBackupName } from '../../domain/backup/backup';
 import { nameProblem } from '../../domain/create/validate-spec';
 import { Failure } from '../../domain/failure';
 import { formatCount } from '../../domain/format';
+import { loading } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { masterNameOf, type Spec } from '../../domain/spec';
@@ -119,7 +120,7 @@ async function copyData(
     createBackup(monitor, source.id, suggestedBackupName(source.name, saved), own),
   );
   try {
-    return await runOperation(app, target, shown, operation, (own) =>
+    return await runOperation(app, target, { ...shown, effects: loading(target) }, operation, (own) =>
       restoreBackup(monitor, backup, target.id, own),
     );
   } finally {

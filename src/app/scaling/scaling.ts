@@ -1,3 +1,4 @@
+import { removing } from '../../domain/health/effects';
 import type { OperationContext } from '../../domain/operation-context';
 import type { AdditionPlan, AdditionRequest } from '../../domain/scaling/plan-addition';
 import type { RemovalPlan } from '../../domain/scaling/plan-removal';
@@ -33,6 +34,7 @@ export async function addNodes(
   const ended = endedWith(added);
   const shown = {
     doing: text('Adding {0}', names),
+    effects: { starts: nodes },
     entry: { nodes, gathers: ['making', 'start'] as const, ended },
   };
   const remarks = await runOperation(app, topology, shown, operation, (own) => add(app.monitor, plan, own));
@@ -77,6 +79,10 @@ export async function removeNode(
   const ended = endedWith(removed);
   const shown = {
     doing: text('Removing {0}', names),
+    effects: removing(
+      topology,
+      plan.leavers.map((l) => l.id),
+    ),
     entry: { nodes: plan.leavers.map((l) => l.id), gathers: ['end', 'removal'] as const, ended },
   };
   const options = { budgetMs: app.blockBudgetMs() };

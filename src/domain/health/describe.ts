@@ -12,7 +12,7 @@ import type { Shape } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, ownSlots } from '../topology';
 import { containerHealth, nodeHealth, whyNotAsked } from './node-health';
-import { outageOf } from './outage';
+import { shownOutage } from './shown-state';
 import { seriousIn } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
@@ -113,18 +113,21 @@ export function describeInRow(node: NodeSnapshot): Text | undefined {
 /**
  * A topology in the few words for which a tree row has room: its shape or, if it is not healthy, its state.
  * @param level its health, findings included
+ * @param doing the operation that is shown in place of its health
  */
 export function describeTopologyInRow(
   snapshot: TopologySnapshot,
   level: Level,
   findings: readonly Finding[],
+  doing?: Text,
 ): Text {
   if (level === 'ok') return text('{0} · {1} nodes', SHAPE_NAMES[snapshot.shape], snapshot.nodes.length);
-  if (snapshot.state === 'creating') return text('being created');
+  if (snapshot.state === 'creating' && !(doing && snapshot.exercise)) return text('being created');
+  if (doing) return doing;
   if (snapshot.state !== 'complete') return text('incomplete');
   if (level === 'off') return text('stopped');
   if (level === 'pending') return describeProgress(snapshot) ?? text('not checked yet');
-  const outage = outageOf(snapshot);
+  const outage = shownOutage(snapshot);
   if (outage) {
     if (outage.isFailingOver) return text('failing over');
     return snapshot.shape === 'cluster' ? text('slots not served') : text('no master');

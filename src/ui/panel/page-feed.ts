@@ -191,10 +191,16 @@ export function forPage({
   nodes,
   joining,
   exercise,
+  activities,
   revision,
 }: TopologySnapshot): PageSnapshot {
   const all = { id, name, origin, shape, engine, state, nodes, revision };
-  return { ...all, ...(joining && { joining }), ...(exercise && { exercise }) };
+  return {
+    ...all,
+    ...(joining && { joining }),
+    ...(exercise && { exercise }),
+    ...(activities && { activities }),
+  };
 }
 
 /**
@@ -211,11 +217,17 @@ export function diff(before: PageSnapshot, after: PageSnapshot): PageUpdate | un
     before.shape === after.shape &&
     before.state === after.state &&
     deepEqual(before.joining, after.joining) &&
-    deepEqual(before.exercise, after.exercise);
+    deepEqual(before.exercise, after.exercise) &&
+    deepEqual(before.activities, after.activities);
   if (nodes.length === 0 && sameOrder && sameFrame) return undefined;
-  const { revision, name, shape, state, joining, exercise } = after;
+  const { revision, name, shape, state, joining, exercise, activities } = after;
   const update = { revision, name, shape, state, nodes, order };
-  return { ...update, ...(joining && { joining }), ...(exercise && { exercise }) };
+  return {
+    ...update,
+    ...(joining && { joining }),
+    ...(exercise && { exercise }),
+    ...(activities && { activities }),
+  };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */

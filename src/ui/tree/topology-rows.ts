@@ -5,7 +5,7 @@ import {
   type ShownRole,
   topologyCapabilities,
 } from '../../domain/capabilities';
-import { type Finding, oncePerSnapshot, repairableFindings } from '../../domain/diagnosis/rule';
+import { type Finding, repairableFindings } from '../../domain/diagnosis/rule';
 import { currentStep } from '../../domain/exercise/progress';
 import { shortId } from '../../domain/format';
 import {
@@ -14,10 +14,12 @@ import {
   describeNode,
   describeTopologyInRow,
 } from '../../domain/health/describe';
+import { explainNode } from '../../domain/health/explained';
 import { nodeHealth } from '../../domain/health/node-health';
-import { healthDuring, outageOf, reportsMasterDown } from '../../domain/health/outage';
+import { reportsMasterDown } from '../../domain/health/outage';
 import { type ReplicaChain, replicaChains } from '../../domain/health/replica-chains';
-import { diagnosedHealth, levelWithFindings, needsRepair } from '../../domain/health/topology-health';
+import { awaitsMaster, shownNodeHealth, shownOutage, shownState } from '../../domain/health/shown-state';
+import { levelWithFindings, needsRepair } from '../../domain/health/topology-health';
 import type { IntendedRole, JoiningNode, Level, NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { isReadOnly } from '../../domain/sources';
 import { temporaryLabel, temporaryWarning } from '../../domain/temporary/temporary';
@@ -83,8 +85,6 @@ export interface Row {
   readonly view: RowView;
   readonly children: readonly Row[];
 }
-
-const outageIn = oncePerSnapshot(outageOf);
 
 /** Appends findings to a tooltip as a list, with symptoms beneath their cause. */
 function withFindings(tooltip: string, findings: readonly Finding[]): string {
@@ -177,11 +177,12 @@ function nodeRow(
   topology: TopologySnapshot,
   children: readonly Row[] = [],
 ): Row {
+  const explained = explainNode(node, topology);
   // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
-  const whole = localize(describeNode(node, topology, { withLag: false }));
-  const short = describeInRow(node);
+  const whole = localize(explained ?? describeNode(node, topology, { withLag: false }));
+  const short = explained ?? describeInRow(node);
   const can = nodeCapabilities(kind, node, topology);
-  const { level } = healthDuring(outageIn(topology), node, topology);
+  const { level } = shownNodeHealth(node, topology);
   return {
     id: node.id,
     view: {
@@ -189,13 +190,13 @@ function nodeRow(
       // Side bars are narrow; the full text is in the tooltip.
       description: short && localize(short),
       level,
-      ...exerciseIcon(level, topology),
+      ...(!explained && exerciseIcon(level, topology)),
       ...(isUnasked(node) && { icon: 'question' }),
       tooltip: () => nodeTooltip(node, topology),
       context: can.join(' '),
       spoken: [
         node.name,
-        isUnasked(node) ? t('unknown') : healthWord(nodeHealth(node, topology).level),
+        isUnasked(node) ? t('unknown') : healthWord(explained ? level : nodeHealth(node, topology).level),
         whole,
       ].join(', '),
       open: true,
@@ -210,7 +211,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
   const { container, pod, answer } = node;
   const server = 'server' in answer ? answer.server : undefined;
   const role = observedRole(node);
-  const { level, sentence } = nodeHealth(node, topology);
+  const { level, sentence } = shownNodeHealth(node, topology);
   return markdownTable(node.name, [
     [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
     [t('Role'), role ? roleWord(role) : unknownRole(node, topology)],
@@ -259,7 +260,7 @@ function sentinelRow(node: NodeSnapshot, topology: TopologySnapshot): Row {
 
 /** How many sentinels agree on the master, or that it is down. */
 function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
-  const lost = outageIn(topology)?.lost;
+  const lost = shownOutage(topology)?.lost;
   const reporting = sentinels.filter(reportsMasterDown).length;
   if (lost && reporting > 0)
     return t('{0} of {1} report that {2} is down', reporting, sentinels.length, lost.name);
@@ -297,12 +298,10 @@ const isUnknown = ({ master, replicas }: Shard): boolean =>
 function shardRow(shard: Shard, topology: TopologySnapshot): Row {
   const replicas = replicaRows(shard, topology);
   if (shard.master) return nodeRow('master', shard.master, topology, replicas);
-  const heir = outageIn(topology)?.heir;
+  const heir = shownOutage(topology)?.heir;
   const label = t('No master is responding');
   // If all nodes are stopped, no response is expected, and the rows below say so.
-  const stopped = shard.replicas.every(
-    (node) => healthDuring(outageIn(topology), node, topology).level === 'off',
-  );
+  const stopped = shard.replicas.every((node) => shownNodeHealth(node, topology).level === 'off');
   return {
     id: `${topology.id}#${shard.key}`,
     view: {
@@ -325,8 +324,10 @@ function takingOver(row: Row): Row {
 }
 
 /** A topology with everything in it, including its findings. */
-export function topologyRow(topology: TopologySnapshot, findings: readonly Finding[] = []): Row {
-  const { level, sentence } = diagnosedHealth(topology, findings);
+export function topologyRow(topology: TopologySnapshot, found: readonly Finding[] = []): Row {
+  const state = shownState(topology, found);
+  const { findings, doing } = state;
+  const { level, sentence } = state.health;
   const shape = localize(describeMembers(topology));
   const health = localize(sentence);
   const can = topologyCapabilities(topology);
@@ -337,9 +338,9 @@ export function topologyRow(topology: TopologySnapshot, findings: readonly Findi
     id: topology.id,
     view: {
       label: topology.name,
-      description: [...marks, localize(describeTopologyInRow(topology, level, findings))].join(' · '),
+      description: [...marks, localize(describeTopologyInRow(topology, level, findings, doing))].join(' · '),
       level,
-      ...exerciseIcon(level, topology),
+      ...(!doing && exerciseIcon(level, topology)),
       tooltip: () =>
         withFindings(
           markdownTable(topology.name, [
@@ -386,7 +387,9 @@ function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
   const { shards, sentinels } = topologyStructure(topology);
   return [
     ...shards.flatMap((shard) =>
-      isUnknown(shard) || isStopped(topology) ? replicaRows(shard, topology) : shardRow(shard, topology),
+      isUnknown(shard) || isStopped(topology) || (!shard.master && awaitsMaster(shard, topology))
+        ? replicaRows(shard, topology)
+        : shardRow(shard, topology),
     ),
     ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
     ...(topology.joining ?? []).map((node) => joiningRow(node, topology)),

@@ -66,7 +66,7 @@ test('what does not fit is told in a word; the tooltip has all of it', () => {
   expect(statusBarItems.at(-1)?.tooltip).toContain('a-replica-with-quite-a-long-name: stopped');
 });
 
-test('it names the operation that this window is running, until it ends', async () => {
+test('it names the operation that this window is running, until it ends or something is wrong', async () => {
   const shop = named('shop', ...healthy);
   put(sessions.main, shop);
   const operation = { signal: new AbortController().signal, step: () => {} };
@@ -78,6 +78,9 @@ test('it names the operation that this window is running, until it ends', async 
     async () => {},
   );
   expect(shown()).toBe('$(loading~spin) Moving slots in shop');
+  put(sessions.main, named('shop', observed(0, master()), observed(1, noAnswer, stopped)));
+  expect(shown()).toMatch(/^\$\(warning\)/);
+  put(sessions.main, shop);
   // There is no engine to lock it on.
   await expect(held).rejects.toThrow('no engine');
   sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });

@@ -3,7 +3,6 @@ import { reportsMasterDown } from '../../src/domain/health/outage';
 import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/domain/slot-ranges';
 import { keySlot } from '../../src/domain/slots/key-slot';
 import { isReadOnly } from '../../src/domain/sources';
-import { leaderOf } from '../../src/domain/topology';
 import { localize, t } from '../l10n';
 import { openForm, openPlan } from '../migration/draft';
 import { nodeTable } from '../node-table';
@@ -153,7 +152,7 @@ function cluster(scene: Scene, toggle: VNode): readonly Child[] {
               'div',
               {
                 key: shard.key,
-                class: `shard ${tintClass(i)}${leaderOf(shard, scene.snapshot) ? '' : ' broken'}`,
+                class: `shard ${tintClass(i)}${scene.isBroken(shard) ? ' broken' : ''}`,
               },
               shardRows([shard], scene),
             ),

@@ -65,7 +65,7 @@ function bands(
     const middle = WIDTH / 2;
     return svg('path', {
       key: sentinel.id,
-      class: `band${isDown ? ' down' : ''}`,
+      class: `band${isDown && !scene.doing ? ' down' : ''}`,
       d: `M0 ${from}C${middle} ${from} ${middle} ${top} ${WIDTH} ${top}V${top + share}C${middle} ${top + share} ${middle} ${from + ROW} 0 ${from + ROW}Z`,
     });
   });

@@ -44,7 +44,7 @@ export function shardRows(shards: readonly Shard[], scene: Scene, order?: readon
     const still = rate <= idleRate(scene.structure.sentinels.length) || isCut;
     return el('i', {
       key: direction,
-      class: `flow${direction === 'up' ? ' up' : ''}${still ? ' still' : ''}${isCut && !isOff ? ' cut' : ''}`,
+      class: `flow${direction === 'up' ? ' up' : ''}${still ? ' still' : ''}${isCut && !isOff && !scene.doing ? ' cut' : ''}`,
       css: { '--pace': `${pace(rate).toFixed(1)}s`, '--from': `${from}`, '--to': `${to}` },
     });
   };

@@ -1,6 +1,6 @@
 import { describeNode } from '../../src/domain/health/describe';
 import type { Level, NodeSnapshot } from '../../src/domain/snapshot';
-import { leaderOf, membersOf, type Shard } from '../../src/domain/topology';
+import { membersOf, type Shard } from '../../src/domain/topology';
 import { localize, number, t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 import { memoEach } from '../rendering/memo';
@@ -29,7 +29,7 @@ function shardTile(shard: Shard, load: number, scene: Scene): VNode {
   if (!node) return el('li', { key: shard.key });
   const levels = nodes.map((n) => scene.healthOf(n).level);
   const { selected, snapshot, act } = scene;
-  const level: Level = leaderOf(shard, snapshot) ? (levels.find((l) => l !== 'ok') ?? 'ok') : 'error';
+  const level: Level = scene.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
   return tile(
     shard.key,
     node.id,

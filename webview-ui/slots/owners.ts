@@ -6,7 +6,7 @@ import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/domain/
 import { leaderOf, slotsElsewhere } from '../../src/domain/topology';
 import type { Scene } from '../state/scene';
 
-/** `unassigned`: not served, but no error, because assigning them is a step of an exercise. */
+/** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */
 export type StretchState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
 
 /** Consecutive slots with the same owner and state. */
@@ -29,13 +29,15 @@ interface Move {
 let last: { readonly said: readonly unknown[]; readonly stretches: readonly SlotRun[] } | undefined;
 
 /** Divides the 16,384 slots into runs. Only computed again if what a node reports about slots has changed. */
-export function stretches({ snapshot, structure, health }: Scene): readonly SlotRun[] {
-  const ownerless = isBeingWired(snapshot) && health.level === 'pending' ? 'unassigned' : 'unserved';
+export function stretches({ snapshot, structure, health, isInTransition }: Scene): readonly SlotRun[] {
+  const ownerless = (isBeingWired(snapshot) ? health.level === 'pending' : isInTransition)
+    ? 'unassigned'
+    : 'unserved';
   // An unchanged view of the cluster stays the same object (state.ts), so comparing identities is enough.
   const said = snapshot.nodes.flatMap(({ id, name, answer }) =>
     answer.kind === 'data' ? [id, name, answer.replication.role, answer.cluster] : [id],
   );
-  said.push(ownerless);
+  said.push(ownerless, `${isInTransition}`);
   const before = last?.said;
   if (last && before?.length === said.length && said.every((part, i) => part === before[i])) {
     return last.stretches;
@@ -46,6 +48,7 @@ export function stretches({ snapshot, structure, health }: Scene): readonly Slot
       snapshot,
       structure.shards.map((s) => leaderOf(s, snapshot)),
       ownerless,
+      isInTransition,
     ),
   };
   return last.stretches;
@@ -55,6 +58,7 @@ function find(
   snapshot: TopologySnapshot,
   masters: readonly (NodeSnapshot | undefined)[],
   ownerless: StretchState,
+  isInTransition: boolean,
 ): SlotRun[] {
   const { owner: answering, disputed } = slotOwners(snapshot);
   const owner = [...answering];
@@ -62,7 +66,7 @@ function find(
     for (const [from, to] of slotsElsewhere(node, snapshot) ?? []) owner.fill(node.id, from, to + 1);
   }
   const contested = new Uint8Array(SLOT_COUNT);
-  for (const [from, to] of disputed) contested.fill(1, from, to + 1);
+  if (!isInTransition) for (const [from, to] of disputed) contested.fill(1, from, to + 1);
   const moves = openSlots(snapshot);
   const found: SlotRun[] = [];
   let first = 0;

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { quickFailover } from '../fixtures/fixture';
-import { Dashboard } from '../journey/dashboard';
+
 import { Testbed } from '../journey/testbed';
-import { seeRow } from '../journey/tree';
+
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { ensureChromium } from '../lab/editor/chromium';
 import { ensureEditor } from '../lab/editor/install';
@@ -36,7 +36,8 @@ export async function run(say: Say): Promise<BenchResult> {
     const { name } = await testbed.make('sentinel', quickFailover(60_000));
     await withEditor('bench/tree', { vsix, waitMs: 90_000 }, async ({ workbench }) => {
       await workbench.openContainer('Redis Topologies');
-      await Dashboard.open(workbench, name);
+      await workbench.clickAction(healthyRow(workbench, name), 'Open Dashboard');
+      await workbench.webview('.shape');
       for (const { loops, goal } of LOADS) {
         const delays: number[] = [];
         for (let i = 0; i < RUNS; i++) delays.push(await delayOfKill(workbench, testbed, name, loops));
@@ -58,13 +59,16 @@ export async function run(say: Say): Promise<BenchResult> {
   }
 }
 
+const healthyRow = (workbench: Workbench, name: string): Locator =>
+  workbench.treeRow(new RegExp(`^${name}, .*healthy, `));
+
 async function delayOfKill(
   workbench: Workbench,
   testbed: Testbed,
   name: string,
   loops: number,
 ): Promise<number> {
-  await seeRow(workbench, name, 'healthy, ');
+  await healthyRow(workbench, name).waitFor();
   const master = (await testbed.look(name)).nodes.find(({ intended }) => intended === 'master');
   if (!master?.container) throw new Error(`${name} has no master`);
   const { id } = master.container;

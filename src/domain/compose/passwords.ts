@@ -2,6 +2,7 @@
 import { isSecretName, MASK } from '../mask';
 import { spansOf, type Traced, textOf, untraced, type Word } from '../startup/traced';
 import type { Text } from '../text';
+import { oncePer } from '../util/cache';
 import type { Member, Setup } from './setup';
 
 const PASSWORD_OPTION = /^(-a|--pass(word)?|--requirepass|--masterauth)$/;
@@ -42,16 +43,18 @@ export const passwordsIn = (setup: Setup): Traced[] =>
  * Whether a password is also an ordinary word of the project, such as the name of a service. Hiding that word wherever
  * it stands would give the password away, so it is hidden only where it stands as a password.
  */
-function isOrdinaryWord(password: string, { members, projects }: Setup): boolean {
+const isOrdinaryWord = (password: string, setup: Setup): boolean =>
+  /^(yes|no|true|false|2?6379|.{1,2})$/i.test(password) || wordsOf(setup).has(password);
+
+const wordsOf = oncePer(({ members, projects }: Setup): Set<string> => {
   const names = [
     ...members.flatMap(({ service }) => [...service.hostnames, ...service.image.split(/[/:]/)]),
     ...projects.flatMap(({ composeFiles }) => composeFiles.map((file) => file.replace(/.*[\\/]/, ''))),
     ...members.flatMap(({ service }) => service.mounts.map(({ source }) => source.replace(/.*[\\/]/, ''))),
   ];
   // As “sentinel” is in “redis-sentinel1”.
-  const parts = names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]);
-  return /^(yes|no|true|false|2?6379|.{1,2})$/i.test(password) || parts.includes(password);
-}
+  return new Set(names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]));
+});
 
 /** Matches a password as a whole word, however a URL, Compose, YAML or a shell has escaped it. */
 function patternFor(password: string): string {

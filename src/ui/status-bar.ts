@@ -45,6 +45,7 @@ export class StatusBar implements Disposable {
   readonly #locks: TopologyLocks;
   readonly #item: StatusBarItem;
   readonly #parts: Disposable;
+  #isShown = false;
 
   constructor(sessions: EngineSessions, locks: TopologyLocks) {
     this.#sessions = sessions;
@@ -74,7 +75,8 @@ export class StatusBar implements Disposable {
       .map((one) => this.#statusOf(one));
     const worst = WORST_FIRST.find((level) => statuses.some((one) => one.level === level));
     if (worst === undefined) {
-      this.#item.hide();
+      if (this.#isShown) this.#item.hide();
+      this.#isShown = false;
       return;
     }
     const shown = statuses.filter(({ level }) => level === worst);
@@ -86,7 +88,8 @@ export class StatusBar implements Disposable {
     const background = worst === 'error' ? new ThemeColor('statusBarItem.errorBackground') : undefined;
     if ((this.#item.backgroundColor === undefined) !== (background === undefined))
       this.#item.backgroundColor = background;
-    this.#item.show();
+    if (!this.#isShown) this.#item.show();
+    this.#isShown = true;
   }
 
   #statusOf({ topology, session }: { topology: TopologySnapshot; session: Session }): Status {

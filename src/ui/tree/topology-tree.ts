@@ -24,6 +24,14 @@ const GATHER_MS = 10;
  */
 const PAUSE_MS = 210;
 
+interface ShownRow {
+  readonly row: Row;
+  readonly itemId: string | undefined;
+}
+
+const looksAlike = (a: Row, b: Row | undefined): boolean =>
+  a === b || JSON.stringify(a.view) === JSON.stringify(b?.view);
+
 /** The rows for the engines' stores, by id. Tells VS Code only about rows that changed. */
 export class TopologyTree implements TreeDataProvider<string>, Disposable {
   readonly #changes = new EventEmitter<string[] | undefined>();
@@ -47,6 +55,8 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   readonly #clicks = new RowClicks((id) => this.#click(id));
   /** The tooltips that VS Code has asked for. It keeps each until its row is sent again. */
   readonly #tooltips = new Map<string, string>();
+  /** The rows of each topology at the moment when VS Code fetched the topology's own. */
+  readonly #fetched = new Map<string, ShownRow & { readonly topology: Row }>();
   #updates = 0;
   #sentAt = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
@@ -63,15 +73,17 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   }
 
   getChildren(id?: string): string[] {
-    return (id === undefined ? this.#top : (this.#rows.get(id)?.children ?? [])).map((row) => row.id);
+    return (id === undefined ? this.#top : (this.#shown(id)?.row.children ?? [])).map((row) => row.id);
   }
 
   getTreeItem(id: string): TreeItem {
-    const row = this.#rows.get(id);
+    const current = this.#rows.get(id);
+    if (current?.view.context.startsWith('topology ')) this.#noteFetched(current, current);
+    const { row, itemId = id } = this.#shown(id) ?? {};
     // The row has been removed; VS Code was told, but had already asked for it.
     if (!row) return new TreeItem('');
     this.#tooltips.delete(id);
-    const item = treeItem(row, this.#itemIds.get(id) ?? id);
+    const item = treeItem(row, itemId);
     if (row.view.click) item.command = { title: row.view.click.title, command: this.#clicks.commandOf(id) };
     return item;
   }
@@ -96,6 +108,27 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     this.#displaced.dispose();
   }
 
+  #noteFetched(row: Row, topology: Row): void {
+    if (row === topology) this.#forgetFetched(({ id }) => id === topology.id);
+    this.#fetched.set(row.id, { row, itemId: this.#itemIds.get(row.id), topology });
+    for (const child of row.children) this.#noteFetched(child, topology);
+  }
+
+  #forgetFetched(isOver: (topology: Row) => boolean): void {
+    for (const [id, { topology }] of this.#fetched) if (isOver(topology)) this.#fetched.delete(id);
+  }
+
+  /**
+   * VS Code fetches one level at a time, and draws them together. If a topology's row has changed since it was fetched,
+   * the rows below it must not be newer. VS Code has been told, and fetches all of them again.
+   */
+  #shown(id: string): ShownRow | undefined {
+    const fetched = this.#fetched.get(id);
+    if (fetched && !looksAlike(fetched.topology, this.#rows.get(fetched.topology.id))) return fetched;
+    const row = this.#rows.get(id);
+    return row && { row, itemId: this.#itemIds.get(id) };
+  }
+
   async #click(id: string): Promise<void> {
     const click = this.#rows.get(id)?.view.click;
     if (click) await commands.executeCommand(click.command, id, ...(click.options ? [click.options] : []));
@@ -116,6 +149,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
     this.#setTop(topRows(this.#sessions));
     const parents = newParents(rows, this.#rows.values());
     this.#updates++;
+    this.#forgetFetched(({ id }) => !this.#rows.has(id));
     for (const id of this.#itemIds.keys()) if (!this.#rows.has(id)) this.#itemIds.delete(id);
     for (const id of parents) this.#itemIds.set(id, `${id}#${this.#updates}`);
     this.#send(treeDifference(top, this.#top));
@@ -183,7 +217,7 @@ function differingLooks(before: Row, after: Row): string[] {
     const old = before.children[place];
     return old ? differingLooks(old, row) : [row.id];
   });
-  return JSON.stringify(before.view) === JSON.stringify(after.view) ? beneath : [after.id, ...beneath];
+  return looksAlike(before, after) ? beneath : [after.id, ...beneath];
 }
 
 /**

@@ -93,3 +93,19 @@ test('a tooltip is worked out on request, and only then is its row sent to renew
   vi.advanceTimersByTime(1000);
   expect(sent).toHaveLength(1);
 });
+
+test('the rows below a topology are from the same moment as its own, although VS Code asks for them later', () => {
+  const head = observed(0, master(1, [[1, 1]]));
+  const { tree, show } = watchedTree(head, observed(1, replica(0)));
+  const [id = ''] = tree.getChildren();
+  const below = () => tree.getChildren(id).map((child) => tree.getTreeItem(child).label);
+  tree.getTreeItem(id);
+  show(
+    observed(0, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } }),
+    observed(1, replica(0)),
+  );
+  vi.advanceTimersByTime(50);
+  expect(below()).toEqual([head.name]);
+  expect(tree.getTreeItem(id).description).toBe('no master');
+  expect(below()).toEqual(['No master is responding']);
+});

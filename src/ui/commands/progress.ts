@@ -33,11 +33,31 @@ export function withNotificationProgress<T>(
   return run(log, { location: ProgressLocation.Notification, title, cancellable }, work);
 }
 
+/** Nobody reads faster, and each report delays the tree in a busy window. ms */
+const REPORT_EVERY_MS = 500;
+
+/** Shows a line at once, and of those that follow too soon only the last. */
+function latestOnly(show: (line: Text) => void): (line: Text) => void {
+  let isResting = false;
+  let next: Text | undefined;
+  const report = (line: Text): void => {
+    next = isResting ? line : undefined;
+    if (isResting) return;
+    show(line);
+    isResting = true;
+    setTimeout(() => {
+      isResting = false;
+      if (next) report(next);
+    }, REPORT_EVERY_MS);
+  };
+  return report;
+}
+
 async function run<T>(log: Log, options: ProgressOptions, work: Act<T>): Promise<T> {
   return window.withProgress(options, (progress, token) => {
     const abort = new AbortController();
     token.onCancellationRequested(() => abort.abort());
-    const report = (line: Text) => progress.report({ message: localize(line) });
+    const report = latestOnly((line) => progress.report({ message: localize(line) }));
     const step = (what: Text) => {
       log.info(render(what));
       report(what);

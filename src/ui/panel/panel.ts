@@ -23,6 +23,7 @@ import {
 } from '../../protocol';
 import type { Remedy } from '../commands/run-command';
 import { t } from '../localize';
+import { Pace } from './pace';
 import { PageFeed, type Records } from './page-feed';
 import { ShownDrill } from './shown-drill';
 
@@ -76,6 +77,7 @@ export class Panel implements vscode.Disposable {
   #ready = false;
   #hasConsole = false;
   #visible: boolean | undefined;
+  readonly #pace = new Pace(() => this.#soon());
 
   constructor(panel: vscode.WebviewPanel, topologyId: string, options: PanelOptions) {
     this.#panel = panel;
@@ -134,6 +136,7 @@ export class Panel implements vscode.Disposable {
     for (const timer of this.#calls.values()) clearInterval(timer);
     this.#options.monitor.attention(this.#who, undefined);
     vscode.Disposable.from(...this.#subscriptions).dispose();
+    this.#pace.reset();
     this.#calls.clear();
     if (this.#hasConsole) void this.#run({ name: 'console', action: 'close' });
   }
@@ -205,7 +208,9 @@ export class Panel implements vscode.Disposable {
     const topology = this.#options.monitor.store.get(this.#id);
     if (topology) this.#programs.update(topology);
     if (!this.#ready || !this.#panel.visible) return;
-    for (const message of this.#news()) this.#post(message);
+    // What the user has just asked for does not wait.
+    if (this.#wanted || this.#selected) this.#pace.reset();
+    this.#pace.send(() => this.#news().map((message) => this.#post(message)));
     if (!topology) return;
     if (this.#wanted) this.#post({ kind: 'open', ...this.#wanted });
     if (this.#selected) this.#post({ kind: 'selected', node: this.#selected });
@@ -221,6 +226,7 @@ export class Panel implements vscode.Disposable {
       this.#refusals.tell(`panel ${this.#id}: the page refused a message: ${message.why}`);
     } else if (message.kind === 'ready') {
       this.#ready = true;
+      this.#pace.reset();
       this.#feed.forget();
       this.#update();
     } else if (message.kind === 'showTable') {
@@ -276,8 +282,8 @@ export class Panel implements vscode.Disposable {
     }
   }
 
-  #post(message: ToPage): void {
-    this.#panel.webview.postMessage(message).then(undefined, (error: unknown) => {
+  #post(message: ToPage): PromiseLike<unknown> {
+    return this.#panel.webview.postMessage(message).then(undefined, (error: unknown) => {
       // The panel was closed, or its page is not loaded yet; it asks for everything once it is.
       this.#options.log.debug(`panel ${this.#id}: message not delivered: ${errorMessage(error)}`);
     });

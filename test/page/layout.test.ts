@@ -246,9 +246,9 @@ test('a long name on the button that starts a node leaves the other buttons in v
   await o.close();
 });
 
-test.each(THEMES)('each of four shards has a color of its own in %s', async (theme) => {
+test.each(THEMES)('each of six shards has a color of its own in %s', async (theme) => {
   const o = await open({ theme });
-  await o.show(cluster({ masters: 4 }));
+  await o.show(cluster({ masters: 6 }));
   const colors = await shape(o)
     .locator('.shard')
     .evaluateAll((shards) =>
@@ -263,7 +263,7 @@ test.each(THEMES)('each of four shards has a color of its own in %s', async (the
   const distances = colors.flatMap((one, i) =>
     colors.slice(i + 1).map((other) => Math.hypot(...one.map((part, at) => part - (other[at] ?? 0)))),
   );
-  expect(distances).toHaveLength(6);
+  expect(distances).toHaveLength(15);
   expect(Math.min(...distances)).toBeGreaterThan(75);
   // In gray, red, green and blue are about equal.
   for (const rgb of colors) expect(Math.max(...rgb) - Math.min(...rgb), String(rgb)).toBeGreaterThan(80);

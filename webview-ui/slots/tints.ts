@@ -1,5 +1,5 @@
 /** Colors of slot owners. None is green, yellow or red, which indicate a state. */
-export const OWNERS = ['var(--o0)', 'var(--o1)', 'var(--o2)', 'var(--o3)'] as const;
+export const OWNERS = ['var(--o0)', 'var(--o1)', 'var(--o2)', 'var(--o3)', 'var(--o4)', 'var(--o5)'] as const;
 
 /** The class that sets `--o` to a shard's color. A shard keeps its color when its master changes. */
 export const tintClass = (shard: number): string => `o${shard % OWNERS.length}`;

@@ -260,6 +260,7 @@ function sentinelRow(node: NodeSnapshot, topology: TopologySnapshot): Row {
 
 /** How many sentinels agree on the master, or that it is down. */
 function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
+  if (sentinels.every(({ container }) => container?.state === 'exited')) return t('stopped');
   const lost = shownOutage(topology)?.lost;
   const reporting = sentinels.filter(reportsMasterDown).length;
   if (lost && reporting > 0)

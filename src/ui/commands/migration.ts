@@ -20,7 +20,7 @@ import { localize, t } from '../localize';
 import { isSelected } from '../tree/selection';
 import { confirm, runWithProgress } from './confirm';
 import { chooseMigration, pickTopology } from './pick';
-import { runCommand } from './run-command';
+import { FailedAfterAnswers, runCommand } from './run-command';
 
 export const reshardCommand = moveForm('reshard', text('Select a cluster to reshard'));
 
@@ -75,10 +75,20 @@ export const undoMigrationCommand: Command = async (from, args) => {
 };
 
 /** Gives every master of a cluster its share of the slots, including masters that have none, and shows the progress. */
-export async function rebalanceOnto(context: CommandContext, { id }: TopologySnapshot): Promise<void> {
-  const topology = await context.monitor.query(id);
-  const { run } = proposeReshard(context, topology, { how: 'rebalance' });
-  await showMigration(context, topology, t('Rebalancing {0}', topology.name), run);
+export async function rebalanceOnto(context: CommandContext, added: TopologySnapshot): Promise<void> {
+  try {
+    const topology = await context.monitor.query(added.id);
+    const { run } = proposeReshard(context, topology, { how: 'rebalance' });
+    await showMigration(context, topology, t('Rebalancing {0}', topology.name), run);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const what = text(
+      'The shard was added, but needs Rebalance… to get its share of the slots. {0}',
+      error.what,
+    );
+    // Trying the whole command again would add another shard.
+    throw new FailedAfterAnswers(new Failure(what, error), { retry: (again) => rebalanceOnto(again, added) });
+  }
 }
 
 /**

@@ -58,7 +58,7 @@ test('markup and script in names, values and errors are text everywhere', async 
     const id = await page.evaluate(() => window.sent.length);
     for (let i = 1; i <= id; i++) await send({ kind: 'reply', id: i, result: { ok: false, message: EVIL } });
     await expect.poll(() => page.locator('h1').textContent()).toBe(EVIL);
-    await expect.poll(() => page.locator('.failed').textContent()).toContain(EVIL);
+    await expect.poll(() => page.locator('.failed').first().textContent()).toContain(EVIL);
   }
   expect(await page.locator('#evil, main img, main script').count()).toBe(0);
   expect(await page.evaluate(() => 'pwned' in window)).toBe(false);

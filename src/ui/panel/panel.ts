@@ -202,15 +202,16 @@ export class Panel implements vscode.Disposable {
     }, GATHER_MS);
   }
 
-  #update(): void {
+  /** @param isUrgent whether the user is waiting for it, so that it does not wait for the window */
+  #update(isUrgent = Boolean(this.#wanted ?? this.#selected)): void {
     this.#panel.title = this.#title();
     // Also while the page is hidden: whoever looks into a missing program's code expects it to be listed afterwards.
     const topology = this.#options.monitor.store.get(this.#id);
     if (topology) this.#programs.update(topology);
     if (!this.#ready || !this.#panel.visible) return;
-    // What the user has just asked for does not wait.
-    if (this.#wanted || this.#selected) this.#pace.reset();
-    this.#pace.send(() => this.#news().map((message) => this.#post(message)));
+    const post = (): PromiseLike<unknown>[] => this.#news().map((message) => this.#post(message));
+    if (isUrgent || !topology) post();
+    else this.#pace.send(post);
     if (!topology) return;
     if (this.#wanted) this.#post({ kind: 'open', ...this.#wanted });
     if (this.#selected) this.#post({ kind: 'selected', node: this.#selected });
@@ -228,7 +229,7 @@ export class Panel implements vscode.Disposable {
       this.#ready = true;
       this.#pace.reset();
       this.#feed.forget();
-      this.#update();
+      this.#update(true);
     } else if (message.kind === 'showTable') {
       this.#remember(AS_TABLE, message.asTable);
     } else if (message.kind === 'consoleLayout') {

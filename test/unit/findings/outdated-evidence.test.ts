@@ -17,6 +17,7 @@ test('a command is not called unavailable on nodes that had not answered when th
     store: {
       engine: { kind: 'ready' },
       get: () => topology,
+      subscribe: () => () => {},
       get topologies() {
         return [topology];
       },

@@ -129,7 +129,8 @@ describe('the linter', () => {
       await document.save();
       await files.shows(UNSAVED);
       assert.equal(files.onDisk('conf/r.conf'), CONF);
-      await workspace.saveAll();
+      // Save All skips a changed file until VS Code has opened a tab for it.
+      for (const one of workspace.textDocuments.filter(({ isDirty }) => isDirty)) await one.save();
       await files.shows();
     });
 

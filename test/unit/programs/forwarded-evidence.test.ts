@@ -90,23 +90,33 @@ test('a subscriber that stays with the old master fails its program', () => {
   });
 });
 
-test('a subscriber that repeats its name after subscribing still gets messages', () => {
-  const { connect, fail, takeOver, verdict } = scene();
-  const subscribe = (at: number) => {
-    const client = connect(undefined, 'prices');
-    client.call('subscribe news', at, { isSubscribed: true });
-    return client;
-  };
-  const old = subscribe(1000);
-  for (let at = 1250; at < FAULT; at += 250) old.onMessage?.('news', at);
-  fail();
-  old.onClientEnd(33_000);
-  takeOver();
-  const client = subscribe(36_000);
-  client.call('client', 36_000, { isSubscribed: true });
-  for (let at = 36_250; at < END; at += 250) client.onMessage?.('news', at);
-  expect(verdict()).toMatchObject({ name: 'prices', verdict: 'survived' });
-});
+test.each(['prices', 'other'])(
+  'a subscriber that calls itself %s after subscribing still gets messages',
+  (clientName) => {
+    const { connect, fail, takeOver, verdict } = scene();
+    const subscribe = (at: number) => {
+      const client = connect(undefined, 'prices');
+      client.call('subscribe news', at, { isSubscribed: true });
+      return client;
+    };
+    const old = subscribe(1000);
+    for (let at = 1250; at < FAULT; at += 250) old.onMessage?.('news', at);
+    fail();
+    old.onClientEnd(33_000);
+    takeOver();
+    const client = subscribe(36_000);
+    client.onCommand({
+      name: 'client',
+      clientName,
+      key: undefined,
+      blocks: false,
+      library: undefined,
+      sentAt: 36_000,
+    });
+    for (let at = 36_250; at < END; at += 250) client.onMessage?.('news', at);
+    expect(verdict()).toMatchObject({ name: 'prices', verdict: 'survived' });
+  },
+);
 
 test('writes of a replaced master are lost by pattern, and only possibly if their reply came late', () => {
   const { connect, fail, takeOver, verdict } = scene();

@@ -83,11 +83,14 @@ export class ConnectionLog implements ConnectionListener {
     const { name, clientName, library, libraryVersion, sentAt } = command;
     const newName =
       clientName === undefined ? connection.name : plainClientName(clientName && keyName(clientName));
-    // Lettuce repeats its name after it has subscribed again, and that subscription must go on counting.
+    // Lettuce repeats its name after it has subscribed again.
     if (newName !== connection.name) {
       connection.name = newName;
       this.#programs.release(connection);
-      connection.work.clear();
+      // Its subscriptions go on, and their messages must still count for the program that made them.
+      for (const [key, { program, workload }] of connection.work)
+        if (workload.kind === SUBSCRIPTIONS) program.connections.add(connection);
+        else connection.work.delete(key);
     }
     if (library) connection.library = keyName(library);
     if (libraryVersion) connection.libraryVersion = keyName(libraryVersion);

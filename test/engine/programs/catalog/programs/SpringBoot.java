@@ -51,6 +51,8 @@ class Main {
             case "silentCluster" -> "spring.data.redis.cluster.nodes=${REDIS_CLUSTER_NODES}";
             default -> "spring.data.redis.host=${REDIS_HOST}\nspring.data.redis.port=${REDIS_PORT}";
         } + "\nlogging.level.root=warn\n" + ADVISED));
+        // With sessions on other masters, it would get MOVED at once, and be refused before any drill.
+        if (failure.equals("fixedCluster")) properties.put("sessions.tag", ":{b}");
         var application = new SpringApplication(Main.class);
         application.setDefaultProperties(properties);
         application.setWebApplicationType(WebApplicationType.NONE);

@@ -4,7 +4,7 @@ import org.springframework.session.*;
 import org.springframework.session.data.redis.RedisIndexedSessionRepository;
 import org.springframework.session.data.redis.config.annotation.web.http.EnableRedisIndexedHttpSession;
 
-@EnableRedisIndexedHttpSession
+@EnableRedisIndexedHttpSession(redisNamespace = "spring:session${sessions.tag:}")
 class Sessions {
     static <S extends Session> Runnable toucher(SessionRepository<S> sessions) {
         var session = sessions.createSession();

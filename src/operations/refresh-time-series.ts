@@ -1,5 +1,6 @@
 import { errorMessage, Failure } from '../domain/failure';
 import { NEVER, type OperationContext } from '../domain/operation-context';
+import { needsClusterRefresh } from '../domain/parse/time-series';
 import { text } from '../domain/text';
 import type { ServerAccess } from '../monitor/roles';
 import type { NodeConnection } from '../redis/connection';
@@ -7,9 +8,6 @@ import { isLoading } from '../redis/reply';
 import { isServerTrouble } from './node-handle';
 import { reportingWait } from './report-wait';
 import { NotYet, rest, settleAll, waitUntil } from './wait';
-
-/** The first version of the time series module that follows the cluster by itself: a release candidate of 8.10. */
-const FOLLOWS_CLUSTER = 80_990;
 
 /** Nodes usually exchange pings within a few seconds. ms */
 const GOSSIP_MS = 15_000;
@@ -57,8 +55,7 @@ export async function refreshTimeSeries(
 export async function refreshTimeSeriesOn(connection: NodeConnection): Promise<void> {
   // Unlike MODULE LIST, this is answered while the server is loading.
   const modules = String(await connection.run(['INFO', 'modules']));
-  const version = /^module:name=timeseries,ver=(\d+)/m.exec(modules)?.[1];
-  if (version === undefined || Number(version) >= FOLLOWS_CLUSTER) return;
+  if (!needsClusterRefresh(modules)) return;
   // Right after a restart, a master's hostname can be unknown for a moment. The module would keep "?" as its address.
   const knowsEndpoints = async (): Promise<boolean> => {
     const ranges: unknown = await connection.run(['CLUSTER', 'SLOTS']);

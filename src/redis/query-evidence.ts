@@ -11,6 +11,7 @@ import {
 import { commandCounts } from '../domain/parse/client-list';
 import { parseInfo } from '../domain/parse/info';
 import { fieldsOf } from '../domain/parse/sentinel';
+import { needsClusterRefresh, timeSeriesUse } from '../domain/parse/time-series';
 import { timeLimits } from '../time-limits';
 import type { NodeConnection } from './connection';
 import { accessIn, askDeniedCommands, passwordFingerprint } from './query-access';
@@ -45,7 +46,10 @@ async function askPermissions(
 
 interface DataEvidence
   extends AccessEvidence,
-    Pick<NodeEvidence, 'settings' | 'configFile' | 'loadedModules' | 'searchVersion' | 'changedSinceStart'> {
+    Pick<
+      NodeEvidence,
+      'settings' | 'configFile' | 'loadedModules' | 'searchVersion' | 'timeSeries' | 'changedSinceStart'
+    > {
   /** Undefined if the server refuses CONFIG. */
   readonly config: ConfigEvidence | undefined;
   readonly counters: Counters;
@@ -103,6 +107,8 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
           .sort()
       : undefined,
     searchVersion: searchVersionIn(modules),
+    timeSeries:
+      needsClusterRefresh(String(info)) && typeof commands === 'string' ? timeSeriesUse(commands) : undefined,
   };
 }
 

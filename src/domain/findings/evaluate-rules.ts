@@ -22,6 +22,7 @@ import {
 } from './cluster/cluster-slots';
 import { openSlotsRule } from './cluster/open-slots';
 import { strandedKeysRule } from './cluster/stranded-keys';
+import { timeSeriesOneShard } from './cluster/time-series';
 import {
   cutOff,
   endingCertificate,
@@ -181,6 +182,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     unevenReplicas,
     unreachableRedirection,
     searchCutOff,
+    timeSeriesOneShard,
   ],
   sentinel: [
     mixedGroups,

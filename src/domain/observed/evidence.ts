@@ -1,3 +1,4 @@
+import type { TimeSeriesUse } from '../parse/time-series';
 import type { Persistence } from '../spec';
 import type { Hold } from './hold';
 import type { ProcessFacts } from './process-facts';
@@ -82,6 +83,8 @@ export interface NodeEvidence {
   readonly loadedModules?: readonly string[] | undefined;
   /** The version of its module `search`, as MODULE LIST reports it. */
   readonly searchVersion?: number | undefined;
+  /** Only if its time series module has to be told about the cluster. */
+  readonly timeSeries?: TimeSeriesUse | undefined;
   /** The ports of masters that this module dials at 127.0.0.1, where nothing listens on them. */
   readonly searchMisses?: readonly number[] | undefined;
   /** Set for masters. `unknown`: it refused the command that shows it. */

@@ -21,6 +21,21 @@ test('queries by label see all shards after a start that failed for another node
   await data.expectSame();
 });
 
+test('status reports a master that has forgotten the other shards, until its advice is followed', async () => {
+  const t = await data.fill();
+  const status = async () => (await cli('status', t.name)).stdout;
+  await data.expectSame();
+  expect(await status()).not.toContain('by label');
+  const restarted = ownerOf(t, '{b}');
+  await docker('restart', containerOf(restarted).name);
+  await expect.poll(status, { timeout: 30_000 }).toContain(`may see only one shard on ${restarted.name}`);
+  expect((await cli('status', t.name, '--json')).stdout).toContain('time-series-one-shard');
+  await data.onMasters('TIMESERIES.REFRESHCLUSTER');
+  await expect.poll(() => data.run(restarted, 'CLUSTER', 'INFO')).toContain('cluster_state:ok');
+  expect(await status()).not.toContain('by label');
+  await data.expectSame();
+});
+
 test('queries by label see all shards on a master that took long to load', {
   tags: ['release'],
 }, async () => {

@@ -1,0 +1,24 @@
+/** The first version of the time series module that follows the cluster by itself: a release candidate of 8.10. */
+const FOLLOWS_CLUSTER = 80_990;
+
+/** Whether a reply to INFO lists a time series module that knows the other masters only from TIMESERIES.REFRESHCLUSTER. */
+export const needsClusterRefresh = (info: string): boolean =>
+  Number(/^module:name=timeseries,ver=(\d+)/m.exec(info)?.[1]) < FOLLOWS_CLUSTER;
+
+/** What a server has been sent since its start, or since CONFIG RESETSTAT. */
+export interface TimeSeriesUse {
+  readonly isUsed: boolean;
+  readonly isQueriedByLabel: boolean;
+  readonly wasRefreshed: boolean;
+}
+
+/** The module shows its own list of masters only to internal connections, so the command counts have to tell. */
+export function timeSeriesUse(commandStats: string): TimeSeriesUse {
+  const called = [...commandStats.toLowerCase().matchAll(/^cmdstat_(\S+?):calls=[1-9]/gm)];
+  const has = (pattern: RegExp): boolean => called.some(([, name = '']) => pattern.test(name));
+  return {
+    isUsed: has(/^ts\./),
+    isQueriedByLabel: has(/^ts\.(?:mrange|mrevrange|mget|queryindex)$/),
+    wasRefreshed: has(/^timeseries\.(?:refreshcluster|clusterset)/),
+  };
+}

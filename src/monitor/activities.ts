@@ -31,6 +31,10 @@ export class Activities {
     return own.length > 0 ? own : undefined;
   }
 
+  isRemoving(topologyId: string): boolean {
+    return [...this.#all].some(([{ effects }, id]) => id === topologyId && effects.removesAll);
+  }
+
   /** @returns a function that ends it, and is told whether its effects may last a little longer. Only its first call counts */
   begin(topologyId: string, doing: Text, effects: Effects): (settles: boolean) => void {
     const activity = { doing, effects, since: Date.now() };

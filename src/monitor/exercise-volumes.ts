@@ -1,7 +1,7 @@
 import type { ContainerRow } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import { LABEL, writeTopologyLabels } from '../docker/labels';
-import { createVolume, listTopologyVolumes } from '../docker/volumes/volumes';
+import { createVolume, listTopologyVolumes, type VolumeRow } from '../docker/volumes/volumes';
 import { EXERCISE_ORDER, STEPS } from '../domain/exercise/progress';
 import { errorMessage } from '../domain/failure';
 import type { ExerciseProgress, TopologySnapshot } from '../domain/snapshot';
@@ -37,13 +37,13 @@ function parseRecord(value = ''): ExerciseRecord | undefined {
 
 /** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
 export async function readExercises(
-  engine: Engine,
+  listVolumes: () => Promise<readonly VolumeRow[]>,
   store: Store,
   rows: readonly ContainerRow[],
 ): Promise<void> {
   const known = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
   if (known.every((topology) => topology && !topology.exercise)) return;
-  for (const { labels } of await listTopologyVolumes(engine)) {
+  for (const { labels } of await listVolumes()) {
     const record = parseRecord(labels[LABEL.exercise]);
     if (record) store.setExercise(labels[LABEL.topology] ?? '', record);
   }

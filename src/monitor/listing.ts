@@ -3,11 +3,18 @@ import { listAllContainers, listTopologyContainers } from '../docker/containers/
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { LABEL, readTopologyLabels, type TopologyLabels } from '../docker/labels';
+import { listTopologyNetworks } from '../docker/networks/networks';
 import { markStranded } from '../docker/networks/shared-network';
-import { readAppliedRecords } from '../docker/records/applied-records';
-import { type RestoreRecord, readRestoreRecords } from '../docker/records/restore-records';
+import { appliedRecordsIn } from '../docker/records/applied-records';
+import { type RestoreRecord, restoreRecordsIn } from '../docker/records/restore-records';
 import { readTemporary, type Temporary, wasMarked } from '../docker/records/temporary-marks';
-import { listBackups } from '../docker/volumes/volumes';
+import {
+  backupsIn,
+  listAllVolumes,
+  listTopologyVolumes,
+  type VolumeRow,
+  withLabel,
+} from '../docker/volumes/volumes';
 import type { AppliedRecord } from '../domain/apply/applied-record';
 import { type InterruptedDrill, readDrillRecord } from '../domain/drill/interrupted-drill';
 import { errorMessage } from '../domain/failure';
@@ -74,10 +81,10 @@ export class Listing {
   #remains: Remains = NO_REMAINS;
   /** The volumes of nodes that had no container in the last listing. */
   #leftVolumes: readonly string[] = [];
-  /** Undefined if the next listing has to read them. */
-  #applied: Promise<ReadonlyMap<string, AppliedRecord>> | undefined;
-  /** Undefined if the next listing has to read them. */
-  #restores: Promise<readonly RestoreRecord[]> | undefined;
+  #applied: ReadonlyMap<string, AppliedRecord> = new Map();
+  #restores: readonly RestoreRecord[] = [];
+  /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
+  #areVolumesDue = true;
   /** Whether the next listing has to look for the topologies of runs, even if no container suggests that there are any. */
   #mayHaveTemporary = true;
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
@@ -86,6 +93,9 @@ export class Listing {
   /** When the timer fires, ms since 1970. */
   #due = Number.POSITIVE_INFINITY;
   #catchUpTimer: NodeJS.Timeout | undefined;
+  #unwatchedTimer: NodeJS.Timeout | undefined;
+  /** The containers that this window has been creating or removing since the last listing. */
+  readonly #ownContainers = new Set<string>();
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   /** Whether the next listing may examine containers even if nothing is being viewed. */
@@ -100,15 +110,13 @@ export class Listing {
   /** Sets the engine to list. Undefined for none, which also drops everything known. */
   use(engine: Engine | undefined): void {
     clearTimeout(this.#timer);
-    clearTimeout(this.#catchUpTimer);
-    this.#catchUpTimer = undefined;
+    this.#clearPending();
     this.#due = Number.POSITIVE_INFINITY;
     this.#engine = engine;
     this.#marks.clear();
     this.#exits.clear();
     this.#remains = NO_REMAINS;
-    this.#applied = undefined;
-    this.#restores = undefined;
+    this.#areVolumesDue = true;
     this.#options.discovery.use(engine);
   }
 
@@ -136,17 +144,31 @@ export class Listing {
   /** Handles an engine event: its effects are listed soon. */
   hear(event: EngineEvent): void {
     this.#exits.hear(event, Date.now());
-    // A creation causes dozens of events, and ends with a listing of its own. Network events name no topology.
-    const isOfCreation = event.action.startsWith('network')
-      ? this.#marks.making.size > 0
-      : this.#marks.making.has(event.topology ?? '');
-    this.soon(isOfCreation && !this.#options.isLookedAt() ? MAKING_MS : SETTLE_MS);
+    // A creation or removal causes dozens of events, and ends with a listing of its own.
+    if (this.#options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
+    else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), RECHECK_MS);
+  }
+
+  #isOfOwnWork({ topology = '', containerId, action }: EngineEvent): boolean {
+    // Network events name no topology, but follow an event of their container.
+    if (action.startsWith('network')) return this.#ownContainers.has(containerId);
+    const isOwn = this.#marks.making.has(topology) || this.#options.store.activities.isRemoving(topology);
+    if (isOwn) this.#ownContainers.add(containerId);
+    return isOwn;
+  }
+
+  /** Forgets the requests that any listing fulfills. */
+  #clearPending(): void {
+    clearTimeout(this.#catchUpTimer);
+    clearTimeout(this.#unwatchedTimer);
+    this.#catchUpTimer = undefined;
+    this.#unwatchedTimer = undefined;
+    this.#ownContainers.clear();
   }
 
   /** Lists the containers and the changed specs soon, unless a listing begins before then. */
   catchUp(): void {
-    this.#applied = undefined;
-    this.#restores = undefined;
+    this.#areVolumesDue = true;
     this.#marks.retryMissing();
     this.#catchUpTimer ??= setTimeout(() => {
       this.#catchUpTimer = undefined;
@@ -177,18 +199,11 @@ export class Listing {
   async everything(mayAsk = true): Promise<void> {
     const engine = this.#engine;
     if (!engine) return;
-    const [remains, { saved: backups, unfinished }] = await Promise.all([
-      listRemains(engine),
-      listBackups(engine),
-    ]);
-    if (this.#engine === engine) {
-      this.#remains = remains;
-      this.#options.store.setSaved(backups, unfinished.length > 0);
-    }
+    const networks = await listTopologyNetworks(engine);
+    if (this.#engine === engine) this.#remains = { ...this.#remains, networks };
     this.#curious ||= mayAsk;
     this.#mayHaveTemporary = true;
-    this.#applied = undefined;
-    this.#restores = undefined;
+    this.#areVolumesDue = true;
     this.#marks.retryMissing();
     await this.containers();
     if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
@@ -237,26 +252,24 @@ export class Listing {
     if (!engine) return;
     const { store, now, onListed, discovery, isLookedAt } = this.#options;
     const askedAt = Date.now();
-    clearTimeout(this.#catchUpTimer);
-    this.#catchUpTimer = undefined;
+    this.#clearPending();
     const list = discovery.enabled ? listAllContainers : listTopologyContainers;
-    this.#applied ??= readAppliedRecords(engine).catch((error: unknown) => {
-      this.#applied = undefined;
-      throw error;
-    });
-    this.#restores ??= readRestoreRecords(engine).catch((error: unknown) => {
-      this.#restores = undefined;
-      throw error;
-    });
-    const [containers, applied, restores] = await Promise.all([list(engine), this.#applied, this.#restores]);
+    const containers = await list(engine);
+    // One list serves all that is read from volumes. It comes after the containers, whose marks exist before they do.
+    let volumes: Promise<VolumeRow[]> | undefined;
     // The end of a restore need not cause a listing.
-    if (restores.length > 0) this.#restores = undefined;
+    if (this.#areVolumesDue || this.#restores.length > 0) {
+      volumes = this.#readVolumes(engine);
+      await volumes;
+    }
+    const listVolumes = (): Promise<VolumeRow[]> => (volumes ??= listTopologyVolumes(engine));
     const listed = await markStranded(engine, containers, this.#marks.making);
-    const temporary = await this.#readTemporary(engine, listed);
+    const temporary = await this.#readTemporary(engine, listed, listVolumes);
     // The leases before the marks, which are written before a lease is released.
-    if (await this.#work.update(engine, this.#marks.unfinished(listed), restores)) this.#marks.retryMissing();
+    if (await this.#work.update(engine, this.#marks.unfinished(listed), this.#restores))
+      this.#marks.retryMissing();
     await this.#marks.read(engine, listed);
-    await readExercises(engine, store, listed);
+    await readExercises(listVolumes, store, listed);
     const gaps = await this.#findGaps(engine, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
@@ -276,7 +289,7 @@ export class Listing {
       now: now(),
       remains: this.#bareRemains(listed, gaps),
       gaps,
-      applied,
+      applied: this.#applied,
       temporary,
     });
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
@@ -293,10 +306,31 @@ export class Listing {
     if (isLookedAt() && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
   }
 
-  async #readTemporary(engine: Engine, rows: Rows): Promise<ReadonlyMap<string, Temporary>> {
+  /** @returns those of topologies */
+  async #readVolumes(engine: Engine): Promise<VolumeRow[]> {
+    this.#areVolumesDue = false;
+    const all = await listAllVolumes(engine).catch((error: unknown) => {
+      this.#areVolumesDue = true;
+      throw error;
+    });
+    const volumes = withLabel(all, LABEL.topology);
+    if (this.#engine !== engine) return volumes;
+    const { saved, unfinished } = backupsIn(all);
+    this.#options.store.setSaved(saved, unfinished.length > 0);
+    this.#remains = { ...this.#remains, volumes };
+    this.#applied = appliedRecordsIn(all);
+    this.#restores = restoreRecordsIn(all);
+    return volumes;
+  }
+
+  async #readTemporary(
+    engine: Engine,
+    rows: Rows,
+    listVolumes: () => Promise<VolumeRow[]>,
+  ): Promise<ReadonlyMap<string, Temporary>> {
     if (!this.#mayHaveTemporary && !rows.some(wasMarked)) return new Map();
     this.#mayHaveTemporary = false;
-    const found = await readTemporary(engine, rows);
+    const found = await readTemporary(engine, rows, listVolumes);
     this.#mayHaveTemporary ||= found.size > 0;
     return found;
   }

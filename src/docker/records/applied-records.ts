@@ -11,16 +11,22 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { isRecord, parseJson } from '../../domain/util/json';
 import type { Engine } from '../engine';
 import { isShape, LABEL, readSpec, writeTopologyLabels } from '../labels';
-import { createVolume, listAppliedVolumes, removeVolume } from '../volumes/volumes';
+import {
+  createVolume,
+  listAppliedVolumes,
+  removeVolume,
+  type VolumeRow,
+  withLabel,
+} from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
 export const APPLIED_VOLUME = 'redis-topology-lab-spec-';
 
 const revisionOf = ({ name }: { readonly name: string }): number => Number(/-(\d+)$/.exec(name)?.[1] ?? 0);
 
-/** The newest record of each topology that has one, by its id. @throws Failure */
-export async function readAppliedRecords(engine: Engine): Promise<Map<string, AppliedRecord>> {
-  const volumes = (await listAppliedVolumes(engine)).sort((a, b) => revisionOf(a) - revisionOf(b));
+/** The newest record of each topology that has one, by its id. */
+export function appliedRecordsIn(all: readonly VolumeRow[]): Map<string, AppliedRecord> {
+  const volumes = withLabel(all, LABEL.applied).sort((a, b) => revisionOf(a) - revisionOf(b));
   return new Map(
     volumes.flatMap(({ labels }) => {
       const record = parseRecord(labels[LABEL.applied] ?? '');

@@ -8,7 +8,14 @@ import type { TopologySnapshot, UnfinishedRestore } from '../../domain/snapshot'
 import { isRecord, parseJson } from '../../domain/util/json';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, hasVolume, listRestoreVolumes, removeVolume } from '../volumes/volumes';
+import {
+  createVolume,
+  hasVolume,
+  listRestoreVolumes,
+  removeVolume,
+  type VolumeRow,
+  withLabel,
+} from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
 export const RESTORE_VOLUME = 'redis-topology-lab-restore-';
@@ -65,8 +72,12 @@ export async function finishRestores(engine: Engine, topologyId: string): Promis
 
 /** Oldest first. @throws Failure */
 export async function readRestoreRecords(engine: Engine): Promise<RestoreRecord[]> {
-  const volumes = await listRestoreVolumes(engine);
-  return volumes
+  return restoreRecordsIn(await listRestoreVolumes(engine));
+}
+
+/** Oldest first. */
+export function restoreRecordsIn(volumes: readonly VolumeRow[]): RestoreRecord[] {
+  return withLabel(volumes, LABEL.restoring)
     .flatMap(({ name, labels }) => parse(name, labels[LABEL.restoring]) ?? [])
     .sort((a, b) => a.at - b.at);
 }

@@ -17,7 +17,7 @@ import { putFiles, readFile } from '../files/files';
 import type { TarFile } from '../files/tar';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
 import { readPins } from '../leases/run-lease';
-import { createVolume, listTopologyVolumes, removeVolume } from '../volumes/volumes';
+import { createVolume, listTopologyVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
 import { offersIn, type ReuseOffer } from './reuse-offers';
 
 const MARK_FILE = 'temporary';
@@ -56,15 +56,17 @@ const markedNodes = (rows: readonly ContainerRow[], topology: string): Container
 /**
  * The topologies that belong to runs, by id. Only the holder of a topology's lease can rely on its state.
  * @param listed the containers of all topologies, if they have just been listed
+ * @param listVolumes lists the volumes of all topologies, after the containers
  * @throws Failure
  */
 export async function readTemporary(
   engine: Engine,
   listed?: readonly ContainerRow[],
+  listVolumes: (engine: Engine) => Promise<VolumeRow[]> = listTopologyVolumes,
 ): Promise<Map<string, Temporary>> {
   // Containers first: the other marks exist before they do.
   const rows = listed ?? (await listTopologyContainers(engine));
-  const [volumes, pins] = await Promise.all([listTopologyVolumes(engine), readPins(engine)]);
+  const [volumes, pins] = await Promise.all([listVolumes(engine), readPins(engine)]);
   const found = new Map<string, Temporary>();
   for (const { labels } of volumes)
     if (labels[LABEL.run]) found.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });

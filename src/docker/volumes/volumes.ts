@@ -54,6 +54,15 @@ export async function hasVolume(engine: Engine, name: string, signal?: AbortSign
   return (await list(engine, { name: [name] }, signal)).some((row) => row.name === name);
 }
 
+/**
+ * All volumes, for callers that need several kinds. Leases are not among them on a Swarm.
+ * @throws Failure
+ */
+export const listAllVolumes = (engine: Engine): Promise<VolumeRow[]> => list(engine, {});
+
+export const withLabel = (volumes: readonly VolumeRow[], label: string): VolumeRow[] =>
+  volumes.filter(({ labels }) => label in labels);
+
 /** The volumes that carry our topology label. @throws Failure, Cancelled. */
 export function listTopologyVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
   return list(engine, { label: [LABEL.topology] }, signal);
@@ -133,7 +142,11 @@ export interface BackupList {
  * @throws Failure, Cancelled
  */
 export async function listBackups(engine: Engine, signal?: AbortSignal): Promise<BackupList> {
-  const volumes = await listBackupVolumes(engine, signal);
+  return backupsIn(await listBackupVolumes(engine, signal));
+}
+
+export function backupsIn(all: readonly VolumeRow[]): BackupList {
+  const volumes = withLabel(all, LABEL.saved);
   const backups = volumes.flatMap(({ labels }) => readBackupLabel(labels) ?? []).sort((a, b) => b.at - a.at);
   const complete = new Set(backups.map(({ id }) => id));
   const rest = new Map<string, UnfinishedSave>();

@@ -58,7 +58,7 @@ export abstract class Tokenizer {
     const length = Math.min(this.#bulkLeft, chunk.length - start);
     if (this.#keepLeft > 0) {
       const kept = Math.min(this.#keepLeft, length);
-      this.#word += chunk.toString('latin1', start, start + kept);
+      this.#word += decode(chunk, start, start + kept);
       this.#keepLeft -= kept;
     }
     this.#bulkLeft -= length;
@@ -89,6 +89,25 @@ export abstract class Tokenizer {
   #emitLine(bytes: Buffer, start: number, end: number): void {
     this.onLine(bytes, start, end > start && bytes[end - 1] === CR ? end - 1 : end);
   }
+}
+
+/** Enough for the names and options of common commands. */
+const MAX_CACHED_BYTES = 12;
+
+const cachedWords: string[] = new Array(1024).fill('');
+
+/** Most short words come again and again. A new string costs more than comparing them, and so does each lookup with it. */
+function decode(bytes: Buffer, start: number, end: number): string {
+  if (end - start > MAX_CACHED_BYTES) return bytes.toString('latin1', start, end);
+  let hash = 0;
+  for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] ?? 0)) & (cachedWords.length - 1);
+  const cached = cachedWords[hash] ?? '';
+  let isSame = cached.length === end - start;
+  for (let at = start; isSame && at < end; at++) isSame = cached.charCodeAt(at - start) === bytes[at];
+  if (isSame) return cached;
+  const word = bytes.toString('latin1', start, end);
+  cachedWords[hash] = word;
+  return word;
 }
 
 /** @throws ProtocolError */

@@ -22,6 +22,15 @@ const HAPROXY_PORT = 23_790;
 /** Says the endpoint's port, and keeps `run` going until its input ends. */
 const HOLDER = 'console.log(process.env.REDIS_PORT); process.stdin.resume()';
 
+const RELAY_PORT = 23_791;
+
+/** The floor for a forwarder in Node: it passes bytes on without reading them. */
+const RELAY = `const [host, port] = process.argv[1].split(':');
+net.createServer({ noDelay: true }, (client) => {
+  const server = net.connect({ host, port, noDelay: true });
+  for (const [from, to] of [[client, server], [server, client]]) from.on('error', () => to.destroy()).pipe(to);
+}).listen(${RELAY_PORT}, '127.0.0.1');`;
+
 const LOADS = [
   { what: 'one connection, median latency', clients: 1, pipeline: 1, commands: 20_000 },
   { what: '50 connections', clients: 50, pipeline: 1, commands: 200_000 },
@@ -42,23 +51,25 @@ async function measure(address: string, { clients, pipeline, commands }: Load): 
   return Number(cells[clients === 1 ? 4 : 1]);
 }
 
-function rowsOf({ what, clients }: Load, [direct = 0, ours = 0, haproxy = 0]: readonly number[]): BenchRow[] {
-  const common = { ours, unit: clients === 1 ? 'ms' : 'commands/s', runs: ROUNDS };
-  const goal =
+function rowsOf(
+  { what, clients }: Load,
+  [direct = 0, ours = 0, haproxy = 0, relay = 0]: readonly number[],
+): BenchRow[] {
+  const row = (peer: string, theirs: number, goal = 'none', met = true): BenchRow => ({
+    what: `${what}, against ${peer}`,
+    ours,
+    theirs,
+    ratio: ours / theirs,
+    goal,
+    met,
+    unit: clients === 1 ? 'ms' : 'commands/s',
+    runs: ROUNDS,
+  });
+  const judged =
     clients === 1
-      ? { goal: 'at most 0.2 ms more', met: ours - direct <= 0.2 }
-      : { goal: 'ratio >= 0.4', met: ours / direct >= 0.4 };
-  return [
-    { ...common, ...goal, what: `${what}, against direct`, theirs: direct, ratio: ours / direct },
-    {
-      ...common,
-      what: `${what}, against HAProxy`,
-      theirs: haproxy,
-      ratio: ours / haproxy,
-      goal: 'none',
-      met: true,
-    },
-  ];
+      ? [row('direct', direct, 'at most 0.2 ms more', ours - direct <= 0.2), row('HAProxy', haproxy)]
+      : [row('direct', direct), row('HAProxy', haproxy, 'ratio >= 0.8', ours / haproxy >= 0.8)];
+  return [...judged, row('a relay in Node', relay)];
 }
 
 async function memoryRow(what: string, pid: number | undefined): Promise<BenchRow> {
@@ -102,7 +113,9 @@ export async function run(say: Say): Promise<BenchResult> {
     await writeFile(config, `${lines.join('\n')}\n`);
     const haproxy = spawn(haproxyPath, ['-db', '-f', config], { stdio: 'inherit' });
     cleanUps.push(() => haproxy.kill());
-    const addresses = [direct, endpoint, `127.0.0.1:${HAPROXY_PORT}`];
+    const relay = spawn(process.execPath, ['-e', RELAY, direct], { stdio: 'inherit' });
+    cleanUps.push(() => relay.kill());
+    const addresses = [direct, endpoint, `127.0.0.1:${HAPROXY_PORT}`, `127.0.0.1:${RELAY_PORT}`];
     const rows: BenchRow[] = [];
     for (const load of LOADS) {
       say(load.what);

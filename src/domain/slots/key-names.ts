@@ -9,7 +9,7 @@ function bytesOf(key: Bytes): Uint8Array {
   return bytes;
 }
 
-export const slotOf = (key: Bytes): number => keySlotOfBytes(bytesOf(key));
+export const slotOf = (key: Bytes): number => keySlotOfBytes(key);
 
 /** The first key that is not in the slot of the first one. */
 export function strayKey(keys: readonly Bytes[]): Bytes | undefined {

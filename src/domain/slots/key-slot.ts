@@ -1,15 +1,11 @@
 import type { SlotRange } from '../slot-ranges';
 
-/** CRC16-CCITT (XMODEM): polynomial 0x1021, initial value 0, as in appendix A of the cluster specification. */
-function crc16(bytes: Uint8Array): number {
-  let crc = 0;
-  for (const byte of bytes) {
-    crc ^= byte << 8;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
-    crc &= 0xffff;
-  }
+/** CRC16-CCITT (XMODEM) of each byte: polynomial 0x1021, initial value 0, as in appendix A of the cluster specification. */
+const CRC16 = Uint16Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte << 8;
+  for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
   return crc;
-}
+});
 
 /**
  * The slot of a key: CRC16 modulo 16384 of the key or, if it has one, of its hash tag (the content of the first `{…}`
@@ -19,16 +15,22 @@ export function keySlot(key: string): number {
   return keySlotOfBytes(new TextEncoder().encode(key));
 }
 
-/** The same for a key that may not be text. */
-export function keySlotOfBytes(key: Uint8Array): number {
-  const open = key.indexOf(OPENING);
-  const close = open < 0 ? -1 : key.indexOf(CLOSING, open + 1);
-  return crc16(close > open + 1 ? key.subarray(open + 1, close) : key) % 16384;
+/** The same for a key that may not be text. A string has one character for each byte here. */
+export function keySlotOfBytes(key: Uint8Array | string): number {
+  const open = indexOf(key, '{', 0);
+  const close = open < 0 ? -1 : indexOf(key, '}', open + 1);
+  const hasTag = close > open + 1;
+  const end = hasTag ? close : key.length;
+  let crc = 0;
+  for (let at = hasTag ? open + 1 : 0; at < end; at++) {
+    const byte = typeof key === 'string' ? key.charCodeAt(at) : (key[at] ?? 0);
+    crc = ((crc << 8) & 0xffff) ^ (CRC16[((crc >> 8) ^ byte) & 0xff] ?? 0);
+  }
+  return crc % 16384;
 }
 
-const OPENING = 0x7b;
-
-const CLOSING = 0x7d;
+const indexOf = (key: Uint8Array | string, char: string, from: number): number =>
+  typeof key === 'string' ? key.indexOf(char, from) : key.indexOf(char.charCodeAt(0), from);
 
 /** Finds a key that starts with `prefix` and belongs to one of these slots. */
 export function keyInSlots(prefix: string, [first, last]: SlotRange): string {

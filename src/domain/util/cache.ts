@@ -6,8 +6,11 @@ interface Cache<K, V> {
 
 /** The value of a key in a map, which gets a new one if it has none. */
 export function getOrCreate<K, V>(cache: Cache<K, V>, key: K, create: (key: K) => NoInfer<V>): V {
-  if (!cache.has(key)) cache.set(key, create(key));
-  return cache.get(key) as V;
+  const known = cache.get(key);
+  if (known !== undefined || cache.has(key)) return known as V;
+  const value = create(key);
+  cache.set(key, value);
+  return value;
 }
 
 /**

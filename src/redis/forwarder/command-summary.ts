@@ -54,6 +54,29 @@ function hashOf(word: string): number {
   return hash;
 }
 
+interface CommandType {
+  readonly name: string;
+  readonly blocks: boolean;
+  readonly layout: Layout;
+}
+
+/** A client can make up any number of names. */
+const MAX_TYPES = 2000;
+
+/** By the name as the client has spelled it. */
+const types = new Map<string, CommandType>();
+
+function newType(spelled: string): CommandType {
+  const name = spelled.toLowerCase();
+  const type = {
+    name,
+    blocks: KNOWN_WAITING.has(name) && !waitsOnRequest(name),
+    layout: LAYOUTS.get(name) ?? 1,
+  };
+  if (types.size < MAX_TYPES) types.set(spelled, type);
+  return type;
+}
+
 /** Collects what is kept of a command while its arguments pass by. */
 export class CommandSummary implements ForwardedCommand {
   readonly name: string;
@@ -79,12 +102,12 @@ export class CommandSummary implements ForwardedCommand {
   #keyword = '';
 
   constructor(
-    name: string,
+    spelled: string,
     readonly argumentCount: number,
   ) {
-    this.name = name.toLowerCase();
-    this.blocks = KNOWN_WAITING.has(this.name) && !waitsOnRequest(this.name);
-    const layout = LAYOUTS.get(this.name) ?? 1;
+    const { name, blocks, layout } = types.get(spelled) ?? newType(spelled);
+    this.name = name;
+    this.blocks = blocks;
     this.#layout = layout;
     if (typeof layout === 'number') this.#next = layout;
     else if (layout === 'none') this.#next = 0;

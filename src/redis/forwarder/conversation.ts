@@ -7,6 +7,9 @@ import { type Frame, ReplyScanner } from './reply-scanner';
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
 export const MAX_UNANSWERED = 200_000;
 
+/** Answered commands leave the queue together, which saves copying it for each. */
+const MIN_DROPPED = 32;
+
 type SubscriptionKind = 'channels' | 'patterns' | 'shards';
 
 /** These commands are confirmed once for each channel, by a push of the same name. */
@@ -205,7 +208,7 @@ export class Conversation {
     const command = this.#waiting[this.#head];
     if (!command) throw new ProtocolError('the server sent a reply to no command');
     this.#confirmed = 0;
-    if (++this.#head * 2 >= this.#waiting.length) {
+    if (++this.#head >= MIN_DROPPED && this.#head * 2 >= this.#waiting.length) {
       this.#waiting = this.#waiting.slice(this.#head);
       this.#head = 0;
     }

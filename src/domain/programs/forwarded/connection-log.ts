@@ -86,6 +86,7 @@ export class ConnectionLog implements ConnectionListener {
     // Lettuce repeats its name after it has subscribed again.
     if (newName !== connection.name) {
       connection.name = newName;
+      connection.lastWork = undefined;
       this.#programs.release(connection);
       // Its subscriptions go on, and their messages must still count for the program that made them.
       for (const [key, { program, workload }] of connection.work)
@@ -278,8 +279,9 @@ export class ConnectionLog implements ConnectionListener {
     if (counted[0]?.isIdle && recoveredAt < command.sentAt) workload.endTrouble(recoveredAt);
     if (trackers.size > MAX_TRACKERS) trackers.clear();
     for (const tracker of counted) {
-      if (!trackers.has(tracker)) program.clients.add(libraryOf(this.#connection), tracker.label);
-      trackers.set(tracker, reply.at);
+      const lastAt = trackers.get(tracker);
+      if (lastAt === undefined) program.clients.add(libraryOf(this.#connection), tracker.label);
+      if (lastAt !== reply.at) trackers.set(tracker, reply.at);
       tracker.companions = trackers;
     }
     return true;

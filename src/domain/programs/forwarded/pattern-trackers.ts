@@ -4,6 +4,7 @@ import type { ForwardedCommand, ForwardedReply } from '../exchange';
 import { ArrivalTimes, needsWatching, REGULAR_BURSTS } from '../work/arrival-times';
 import { CommandTracker, type Recovery } from '../work/command-tracker';
 import type { Workload } from '../work/workload';
+import { formOf, hasForm } from './key-form';
 
 /** Groups of keys that are told apart. Further keys are counted together, as `*`. */
 const MAX_GROUPS = 200;
@@ -77,6 +78,7 @@ export class PatternTrackers {
   since = Number.POSITIVE_INFINITY;
   readonly #groups = new Map<string, Group>();
   readonly #shapes = new Map<string, KeyShape>();
+  #last: { readonly form: string; readonly shape: KeyShape } | undefined;
   /** By key pattern: how many reads found nothing, and were not followed by a write. */
   readonly #misses = new Map<string, number>();
   readonly #recoveries = new Map<number | undefined, Recovery>();
@@ -157,7 +159,8 @@ export class PatternTrackers {
     const answer = kind === 'null' && !MAY_BE_EMPTY.test(command.name) ? 'null' : 'value';
     const misses = nodeMisses ?? this.#misses.get(own.pattern) ?? 0;
     if (code === undefined) this.#followCache(own, catchAll, answer === 'null');
-    for (const tracker of [own, catchAll]) tracker.isIdle = tracker.fillsCache && misses < REGULAR_BURSTS;
+    own.isIdle = own.fillsCache && misses < REGULAR_BURSTS;
+    catchAll.isIdle = catchAll.fillsCache && misses < REGULAR_BURSTS;
     const recovery = this.#recoveryOf(workload.shard, recoveredAt, at);
     const trackers =
       own === catchAll || own.baseline || this.#faultAt === undefined ? [own] : [own, catchAll];
@@ -209,13 +212,17 @@ export class PatternTrackers {
 
   #shapeOf(key: string | undefined): KeyShape {
     if (key === undefined) return { pattern: '', stem: '' };
+    if (this.#last && hasForm(key, this.#last.form)) return this.#last.shape;
     if (this.#shapes.size >= MAX_CACHED_KEYS) this.#shapes.clear();
     // Most keys differ only in a number, and finding a pattern costs more than forwarding a command.
-    return getOrCreate(this.#shapes, key.replace(/\d\d+/g, '00'), () => {
+    const form = formOf(key);
+    const shape = getOrCreate(this.#shapes, form, () => {
       const name = keyName(key).replace(/[\w+/=-]{10,}/g, (word) => (TOKEN.test(word) ? '0' : word));
       const stem = stemOf(name);
       return { pattern: patternOf(name), stem: stem.endsWith('*') ? stem : '*' };
     });
+    this.#last = { form, shape };
+    return shape;
   }
 
   #find(

@@ -59,6 +59,8 @@ export interface TrafficConnection extends OpenedConnection {
   libraryVersion: string;
   /** What it has done, by kind of work and shard. */
   readonly work: Map<string, Work>;
+  /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
+  lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: Work }) | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
   readonly trackers: Map<PatternTracker, number>;
   /** When it was first and last given work, ms since 1970. */

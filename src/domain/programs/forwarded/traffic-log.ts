@@ -254,12 +254,14 @@ export class TrafficLog {
 
   /** Undefined if the command is no work. */
   workOf(connection: TrafficConnection, command: ForwardedCommand): Work | undefined {
+    const { name, blocks } = command;
+    const shard = name === 'exec' ? connection.transactions.get(command) : this.kinds.shardOf(command);
+    const last = connection.lastWork;
+    if (last?.name === name && last.blocks === blocks && last.work.workload.shard === shard) return last.work;
     const kind = this.kinds.kindOf(command);
     if (kind === undefined) return undefined;
-    const shard =
-      command.name === 'exec' ? connection.transactions.get(command) : this.kinds.shardOf(command);
     const key = shard === undefined ? kind : `${kind} ${shard}`;
-    return getOrCreate(connection.work, key, () =>
+    const work = getOrCreate(connection.work, key, () =>
       this.#programs.assign(
         connection,
         key,
@@ -267,6 +269,8 @@ export class TrafficLog {
         () => new Workload(kind, shard, this.kinds.blocks(command)),
       ),
     );
+    connection.lastWork = { name, blocks, work };
+    return work;
   }
 
   /** A connection is blocked or subscribed. */

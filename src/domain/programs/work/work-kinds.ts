@@ -14,7 +14,7 @@ const SCRIPT = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
 const SUBSCRIBE = /^[ps]?subscribe$/;
 
 /** Every node of a cluster serves these, whatever their channel. */
-const ON_ANY_NODE = /^(?:p?subscribe|publish)$/;
+const ON_ANY_NODE = new Set(['subscribe', 'psubscribe', 'publish']);
 
 export const SUBSCRIPTIONS = 'subscribe';
 
@@ -65,7 +65,7 @@ export class WorkKinds {
    * node.
    */
   shardOf({ name, key }: ForwardedCommand): number | undefined {
-    return !this.#shards || key === undefined || ON_ANY_NODE.test(name)
+    return !this.#shards || key === undefined || ON_ANY_NODE.has(name)
       ? undefined
       : this.#shards[slotOf(key)];
   }

@@ -115,6 +115,8 @@ export class Engine {
   readonly name: string;
   /** How far the engine's clock is ahead of ours, ms; 0 if no difference can be measured. */
   #aheadMs = 0;
+  /** Such as 28.5, once the engine has shown itself to be a single Docker. Others only imitate parts of its API. */
+  dockerVersion: number | undefined;
 
   constructor(
     readonly endpoint: Endpoint,

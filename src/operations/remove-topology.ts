@@ -11,7 +11,7 @@ import { errorMessage, Failure } from '../domain/failure';
 import type { OperationContext } from '../domain/operation-context';
 import { text } from '../domain/text';
 import type { NodeControl } from '../monitor/roles';
-import { forEachLimit } from './wait';
+import { forEachLimit, settleAll } from './wait';
 
 /** Only what is on machines of a Swarm that do not respond is left of a topology. */
 export class PartlyRemoved extends Failure {
@@ -69,11 +69,11 @@ export async function removeTopology(
   }
 }
 
-/** The engine serializes part of the work anyway. */
-const AT_A_TIME = 3;
+/** Most of a removal is spent waiting for the kernel. */
+const AT_A_TIME = 8;
 
 /**
- * Removes everything labeled with a topology's id: containers, then volumes, then networks. Because it looks for labels
+ * Removes everything labeled with a topology's id: containers, then volumes and networks. Because it looks for labels
  * on the engine, it also cleans up a topology that was only partly created or removed. Objects that are already gone
  * are ignored, and what is on a machine that does not respond comes last.
  * @param onContainer awaited before each container is removed
@@ -93,21 +93,27 @@ export async function removeByLabel(
       await removeContainer(engine, c.facts.id);
     });
   const reached = containers.filter(({ facts }) => !facts.machineIsAway);
-  // Podman does not remove a container while others share its network.
   const holder = holderIn(reached, topologyId);
-  await remove(reached.filter((container) => container !== holder));
-  if (holder) await remove([holder]);
+  const others = reached.filter((container) => container !== holder);
+  // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
+  if (holder && engine.dockerVersion !== undefined) await remove([holder, ...others]);
+  else {
+    await remove(others);
+    if (holder) await remove([holder]);
+  }
   const [volumes, networks] = await Promise.all([listTopologyVolumes(engine), listTopologyNetworks(engine)]);
   const ours = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
     rows.filter((r) => r.labels[LABEL.topology] === topologyId);
-  await forEachLimit(ours(volumes), AT_A_TIME, (v) => removeVolume(engine, v.name));
   const away = containers.filter(({ facts }) => facts.machineIsAway);
+  await settleAll([
+    forEachLimit(away.length > 0 ? [] : ours(networks), 1, (n) => removeNetwork(engine, n.id)),
+    forEachLimit(ours(volumes), AT_A_TIME, (v) => removeVolume(engine, v.name)),
+  ]);
   if (away.length > 0) {
     // Fails unless their machine has just come back, with more volumes.
     await remove(away);
     return removeByLabel(engine, topologyId, onContainer);
   }
-  await forEachLimit(ours(networks), 1, (n) => removeNetwork(engine, n.id));
   for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
   await revokeWork(engine, topologyId);
 }

@@ -24,7 +24,7 @@ export async function removeTemporary(
   operation: OperationContext,
 ): Promise<void> {
   const { monitor } = app;
-  await monitor.relist();
+  if (!monitor.store.get(id)) await monitor.relist();
   const topology = monitor.store.get(id);
   // The removal would otherwise make it an ordinary topology first.
   if (topology) await removeTopology(app, { ...topology, temporary: undefined }, operation);

@@ -50,6 +50,9 @@ export function pingEngine(
   ): Promise<{ version: string; apiVersion: string; os: string }> => {
     await engine.ping(abortSignal);
     const answer = await version({ abortSignal });
+    const isDocker =
+      !engine.endpoint.members && answer.Components?.some(({ Name }) => Name === 'docker-init');
+    engine.dockerVersion = (isDocker && Number.parseFloat(answer.Version)) || undefined;
     return { version: answer.Version, apiVersion: answer.ApiVersion, os: answer.Os };
   };
   return request(engine, what, ask, { signal, timeoutMs: timeLimits.engineCheck });

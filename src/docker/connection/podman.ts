@@ -8,7 +8,7 @@ const notPodman = new WeakSet<Engine>();
 
 /** Whether the engine is Podman. Call it within a request. */
 export async function isPodman(engine: Engine, abortSignal: AbortSignal): Promise<boolean> {
-  if (engine.endpoint.members || notPodman.has(engine)) return false;
+  if (engine.endpoint.members || engine.dockerVersion !== undefined || notPodman.has(engine)) return false;
   const ping = { method: 'GET', path: '/_ping', isStream: true, statusCodes: { 200: true }, abortSignal };
   try {
     const reply = (await dial(engine, ping)) as IncomingMessage;

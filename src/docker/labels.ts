@@ -78,6 +78,9 @@ export const LABEL = {
   run: `${PREFIX}run`,
   /** On a short-lived container that finds something out: what that is. */
   probe: `${PREFIX}probe`,
+  /** On the volumes that keep what an image contains (image-records.ts): its id, and the facts as JSON. */
+  image: `${PREFIX}image`,
+  imageFacts: `${PREFIX}image-facts`,
   /** Version of this label format. */
   version: `${PREFIX}version`,
 } as const;

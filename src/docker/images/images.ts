@@ -7,8 +7,10 @@ import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
 
 /** How an image runs. */
-interface ImageFacts {
+export interface ImageFacts {
   readonly id: string;
+  /** The name by which it was asked for. */
+  readonly reference: string;
   readonly entrypoint: readonly string[];
   readonly cmd: readonly string[];
   readonly user: string;
@@ -41,6 +43,7 @@ export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal):
     const entrypoint = info.Config.Entrypoint ?? [];
     return {
       id: info.Id,
+      reference: ref,
       entrypoint: typeof entrypoint === 'string' ? [entrypoint] : entrypoint,
       cmd: info.Config.Cmd ?? [],
       user: info.Config.User ?? '',

@@ -93,6 +93,11 @@ export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
   return list(engine, { label: [LABEL.applied] });
 }
 
+/** The volumes that keep what images contain. @throws Failure, Cancelled */
+export function listImageVolumes(engine: Engine, signal: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.image] }, signal);
+}
+
 /** The volumes that mark restores as unfinished. @throws Failure */
 export function listRestoreVolumes(engine: Engine): Promise<VolumeRow[]> {
   return list(engine, { label: [LABEL.restoring] });

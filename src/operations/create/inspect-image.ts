@@ -4,9 +4,16 @@ import { bundledModulesOf } from '../../docker/containers/start-server';
 import type { Engine } from '../../docker/engine';
 import { ownerOfFolder } from '../../docker/files/file-owners';
 import { readPlainFile } from '../../docker/files/files';
-import { copyImage, hasImage, inspectImage, lookIntoImage } from '../../docker/images/images';
+import {
+  copyImage,
+  hasImage,
+  type ImageFacts,
+  inspectImage,
+  lookIntoImage,
+} from '../../docker/images/images';
 import { pullImage } from '../../docker/images/pull-image';
 import { LABEL } from '../../docker/labels';
+import { askOncePerImage } from '../../docker/records/image-records';
 import { cleaningEntryPoint, moduleConf } from '../../domain/config/bundled-modules';
 import { bundlesAnnouncedSearch, relayingEntryPoint } from '../../domain/create/loopback-relay';
 import { DATA_CONF, DATA_DIR } from '../../domain/create/plan-topology';
@@ -16,6 +23,8 @@ import { parseServerVersion, type ServerVersion } from '../../domain/images/serv
 import type { BundledModules } from '../../domain/observed/evidence';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
+import { deepEqual } from '../../domain/util/deep-equal';
+import { isRecord } from '../../domain/util/json';
 
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
 export async function fetchImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {
@@ -103,9 +112,6 @@ async function serverUserIn(
 /** How container runtimes report that an image has no shell. */
 const NO_PROGRAM = /executable file .*not found|no such file or directory/i;
 
-/** By image id: the content of an image never changes. */
-const knownVersions = new Map<string, ServerVersion>();
-
 /**
  * Finds out which server an image contains, from the environment variables of official images or by running the server
  * with `--version`. The format of nodes.conf depends on it.
@@ -116,13 +122,20 @@ export async function serverVersionOf(
   image: string,
   signal: AbortSignal,
 ): Promise<ServerVersion> {
-  const facts = await inspectImage(engine, image, signal);
-  const remembered = knownVersions.get(facts.id);
-  if (remembered) return remembered;
-  const found = declared(facts.env) ?? (await printed(engine, image, signal));
-  knownVersions.set(facts.id, found);
-  return found;
+  return versionIn(engine, await inspectImage(engine, image, signal), signal);
 }
+
+async function versionIn(engine: Engine, image: ImageFacts, signal: AbortSignal): Promise<ServerVersion> {
+  const question = {
+    name: 'version',
+    isAnswer: isVersion,
+    ask: () => printed(engine, image.reference, signal),
+  };
+  return declared(image.env) ?? askOncePerImage(engine, image, question, signal);
+}
+
+const isVersion = (value: unknown): value is ServerVersion =>
+  isRecord(value) && deepEqual(value, parseServerVersion(`${value.product} server v=${value.full}`));
 
 function declared(env: readonly string[]): ServerVersion | undefined {
   for (const line of env) {
@@ -155,17 +168,14 @@ function notAServer(image: string, why = ''): Failure {
   });
 }
 
-const knownTlsSupport = new Map<string, boolean>();
-
 /**
  * Makes sure that an image's server was built with TLS, before anything is created.
  * @throws Failure when it was not, or when it cannot be checked; Cancelled
  */
 export async function assertTls(engine: Engine, image: string, signal: AbortSignal): Promise<void> {
-  const { id } = await inspectImage(engine, image, signal);
-  const able = knownTlsSupport.get(id) ?? (await speaksTls(engine, image, signal));
-  knownTlsSupport.set(id, able);
-  if (able) return;
+  const isAnswer = (value: unknown): value is boolean => typeof value === 'boolean';
+  const question = { name: 'tls', isAnswer, ask: () => speaksTls(engine, image, signal) };
+  if (await askOncePerImage(engine, await inspectImage(engine, image, signal), question, signal)) return;
   throw new Failure(text('The server in the image {0} was built without TLS', image), {
     next: CHOOSE_OFFICIAL_IMAGE,
     remedies: ['chooseImage'],
@@ -202,8 +212,27 @@ export interface ServerStart {
   readonly moduleConf: string;
 }
 
-/** By image id: the content of an image never changes. */
-const knownStarts = new Map<string, ServerStart>();
+/** The part that is read from the image's files. */
+type StartFacts = Pick<ServerStart, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
+
+/** They reach a shell, a configuration file and the rights of a container, so only what an image can yield passes. */
+function areStartFacts(value: unknown): value is StartFacts {
+  if (!isRecord(value) || !isRecord(value.runsAs)) return false;
+  const { runsAs, ownsFolder, modules, moduleConf: conf } = value;
+  const matches = (word: unknown, pattern: RegExp): boolean => typeof word === 'string' && pattern.test(word);
+  const areModules =
+    isRecord(modules) &&
+    modules.configFile === DATA_CONF &&
+    Array.isArray(modules.from) &&
+    modules.from.every((path) => matches(path, /^\/[\w./-]+$/));
+  return (
+    typeof ownsFolder === 'boolean' &&
+    (modules === undefined || areModules) &&
+    matches(conf, /^(?:loadmodule[\w./ \t-]+\n)*$/) &&
+    (runsAs.user === undefined || matches(runsAs.user, new RegExp(`^${SERVER_UID}:[\\w.-]+$`))) &&
+    [[], TO_GIVE_ROOT_UP].some((known) => deepEqual(runsAs.capabilities, known))
+  );
+}
 
 /** Finds out how to start an image's servers. @throws Failure, Cancelled */
 export async function serverStartOf(
@@ -211,28 +240,47 @@ export async function serverStartOf(
   image: string,
   signal: AbortSignal,
 ): Promise<ServerStart> {
-  const { id, user, entrypoint, cmd } = await inspectImage(engine, image, signal);
-  const remembered = knownStarts.get(id);
-  if (remembered) return remembered;
-  const labels = { [LABEL.probe]: 'start' };
-  const probe = { image, command: ['redis-server', DATA_CONF], labels };
-  const found = await lookIntoImage(engine, probe, async (containerId): Promise<ServerStart> => {
+  const facts = await inspectImage(engine, image, signal);
+  const question = {
+    name: 'start',
+    isAnswer: areStartFacts,
+    ask: () => readStartFacts(engine, facts, signal),
+  };
+  const found = await askOncePerImage(engine, facts, question, signal);
+  const cleaning = found.modules && cleaningEntryPoint(facts.entrypoint, found.modules);
+  const relays = cleaning && bundlesAnnouncedSearch(await versionIn(engine, facts, signal));
+  const { user, capabilities } = found.runsAs;
+  return {
+    ...found,
+    runsAs: { ...(user && { user }), capabilities },
+    entryPoint: relays ? relayingEntryPoint(cleaning) : cleaning,
+    exportedEntryPoint: cleaning,
+  };
+}
+
+function readStartFacts(
+  engine: Engine,
+  { reference, user, cmd }: ImageFacts,
+  signal: AbortSignal,
+): Promise<StartFacts> {
+  const probe = {
+    image: reference,
+    command: ['redis-server', DATA_CONF],
+    labels: { [LABEL.probe]: 'start' },
+  };
+  return lookIntoImage(engine, probe, async (containerId) => {
     const container = await inspectContainer(engine, containerId, signal);
-    const modules = await bundledModulesOf(engine, container, signal);
-    const cleaning = modules && cleaningEntryPoint(entrypoint, modules);
-    const relays = cleaning && bundlesAnnouncedSearch(await serverVersionOf(engine, image, signal));
     const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
-    return {
+    const facts = {
       runsAs: await serverUserIn(engine, containerId, user, owner, signal),
       ownsFolder: owner?.uid === SERVER_UID,
-      modules,
-      entryPoint: relays ? relayingEntryPoint(cleaning) : cleaning,
-      exportedEntryPoint: cleaning,
+      modules: await bundledModulesOf(engine, container, signal),
       moduleConf: moduleConf(await withScripts(engine, containerId, cmd, signal)),
     };
+    // Had a prune removed the container meanwhile, its files would have seemed not to exist.
+    await inspectContainer(engine, containerId, signal);
+    return facts;
   });
-  knownStarts.set(id, found);
-  return found;
 }
 
 /** A command, followed by the content of the scripts in it. */

@@ -86,7 +86,7 @@ export async function connectNetwork(
   }
 }
 
-/** A bridge network with an explicit subnet, which fixed container addresses require. */
+/** A bridge network in which containers can have fixed addresses. */
 interface TopologyNetwork {
   readonly id: string;
   readonly name: string;
@@ -112,11 +112,14 @@ const ATTEMPTS = 10;
 /** The longest pause between two attempts, ms. */
 const MAX_PAUSE_MS = 5000;
 
+/** The first Docker that gives fixed addresses in a subnet that it has chosen itself. */
+const ANY_SUBNET_SINCE = 29.1;
+
 /**
- * Creates a network with its own subnet. Fixed addresses require an explicit subnet, but only the engine's allocator
- * knows which one is free. So the engine chooses one first, and the network is then created again with that subnet. If
- * another network takes the subnet in between, this is repeated, up to ten attempts in total. No network is left
- * behind on failure or abort.
+ * Creates a network for fixed addresses. Before Docker 29.1, they require an explicit subnet, but only the engine's
+ * allocator knows which one is free. So the engine chooses one first, and the network is then created again with that
+ * subnet. If another network takes the subnet in between, this is repeated, up to ten attempts in total. No network is
+ * left behind on failure or abort.
  * @throws Failure (name taken, no address range left …), Cancelled.
  */
 export async function createTopologyNetwork(
@@ -124,6 +127,15 @@ export async function createTopologyNetwork(
   options: NetworkOptions,
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
+  if ((engine.dockerVersion ?? 0) >= ANY_SUBNET_SINCE) {
+    const { id } = await make(engine, options, undefined);
+    try {
+      return { ...(await networkAddresses(engine, id, signal)), name: options.name };
+    } catch (error) {
+      await removeNetwork(engine, id);
+      throw error;
+    }
+  }
   for (let attempt = 1; ; attempt++) {
     throwIfCancelled(signal);
     const startedAt = performance.now();

@@ -42,6 +42,8 @@ interface ContainerOptions {
     readonly target: string;
     readonly labels?: Readonly<Record<string, string>>;
   };
+  /** Existing volumes to mount as well. */
+  readonly otherVolumes?: readonly { readonly name: string; readonly target: string }[];
   /** Linux capabilities to keep; none by default. */
   readonly capabilities?: readonly string[];
   /** Undefined for no limits. */
@@ -69,9 +71,10 @@ export async function createContainer(
   throwIfCancelled(signal);
   const what = text('Container {0} could not be created', options.name);
   const volume = options.volume?.labels && options.volume;
-  // Created separately: Podman drops the labels of a volume that it creates along with a container, and the volume is
+  // Podman drops the labels of a volume that it creates along with a container, and the volume is
   // found again by its labels.
-  if (volume) await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
+  if (volume && engine.dockerVersion === undefined)
+    await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
   // The signal is not passed to the request: an aborted request may still have created the container.
   const id = await request(
     engine,
@@ -94,7 +97,8 @@ export async function createContainer(
 }
 
 function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
-  const { network, volume } = options;
+  const { network, volume, otherVolumes = [] } = options;
+  const volumes = [...(volume ? [volume] : []), ...otherVolumes];
   const published = options.publish ?? [];
   const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
   return {
@@ -121,7 +125,7 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       ),
       ...(networkMode ? { NetworkMode: networkMode } : {}),
       ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
-      ...(volume ? { Mounts: [mount(volume)] } : {}),
+      ...(volumes.length > 0 && { Mounts: volumes.map(mount) }),
     },
     ...(network
       ? {
@@ -145,8 +149,9 @@ function limitsOf({ memoryBytes, pids }: ContainerLimits = {}): Dockerode.HostCo
   };
 }
 
-function mount({ name, target }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
-  return { Type: 'volume', Source: name, Target: target };
+function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
+  const options = labels && { NoCopy: false, Labels: { ...labels }, DriverConfig: { Name: '', Options: {} } };
+  return { Type: 'volume', Source: name, Target: target, ...(options && { VolumeOptions: options }) };
 }
 
 /** Starts a container. No error if it is already running. @throws Failure, Cancelled. */

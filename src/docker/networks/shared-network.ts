@@ -13,6 +13,7 @@ import {
   createContainer,
   inspectContainer,
   listTopologyContainers,
+  startContainer,
   stopContainer,
 } from '../containers/containers';
 import type { Engine } from '../engine';
@@ -48,6 +49,22 @@ export async function createHolder(
     publish: [...ports.data, ...ports.sentinels].map((port) => ({ port, hostIp: publishOn })),
   };
   return createContainer(engine, options, signal);
+}
+
+/** When the holders that this process has created were first started, by their ids. ms on the engine's clock */
+const firstStarts = new Map<string, number>();
+
+/** Starts a holder that has never run, before any of its nodes. @returns its address @throws Failure, Cancelled */
+export async function startNewHolder(
+  engine: Engine,
+  id: string,
+  network: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  await startContainer(engine, id, signal);
+  const { State, NetworkSettings } = await inspectContainer(engine, id);
+  firstStarts.set(id, Date.parse(State.StartedAt));
+  return NetworkSettings.Networks?.[network]?.IPAddress || undefined;
 }
 
 const isUp = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
@@ -134,6 +151,8 @@ async function strandedNodes(
   const holder = holderIn(rows, topologyId);
   const nodes = nodesIn(rows, topologyId).filter(isUp);
   if (nodes.length === 0) return [];
+  const firstStart = holder && firstStarts.get(holder.facts.id);
+  if (holder && firstStart && (await runningSince(engine, holder)) === firstStart) return [];
   // Containers start and stop between these requests, and on Podman even while it makes one list. So a node counts only
   // if it ran both before and after the holder was inspected.
   const starts = await Promise.all(nodes.map((node) => runningSince(engine, node)));

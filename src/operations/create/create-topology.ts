@@ -56,7 +56,7 @@ import { launchNodes } from './launch-nodes';
 /** How long the readiness checks may take to pass once the nodes are connected, in ms. */
 export const PROOF_MS = 20_000;
 
-/** Other commands wait for a sign of life from a creation before they begin, so it gives one often. ms */
+/** Other commands wait for a sign of life from a creation, unless it is a run's, so it gives one often. ms */
 const RENEW_MS = 500;
 
 /** Loads the first data of a new topology. If it throws, the topology is removed. */
@@ -126,14 +126,15 @@ async function createOnce(
   const engine = await monitor.connect();
   const places = machines ?? engine.machines;
   refuseBadSpec(monitor, places, spec);
-  await fetchImage(engine, spec.image, operation);
+  // A run has fetched it for its pin.
+  if (!temporary) await fetchImage(engine, spec.image, operation);
   if (spec.tls) await assertTls(engine, spec.image, operation.signal);
   const secrets = {
     ...given,
     ...ownSecrets(spec, id, monitor, engine),
     ...(given.users && { users: given.users }),
   };
-  const work = await beginWork(engine, id, monitor.log, RENEW_MS);
+  const work = await beginWork(engine, id, monitor.log, temporary ? undefined : RENEW_MS);
   const proveLock = async (): Promise<void> => {
     await operation.proveLock?.();
     await proveCreator(work, id, spec.name);

@@ -9,9 +9,10 @@ import {
 import { exitReport } from '../../docker/containers/logs';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files/files';
+import { hasSlowUploads, putIntoVolumes, type VolumeContent } from '../../docker/files/put-into-volumes';
 import { OFF_LOOPBACK, writeNodeLabels } from '../../docker/labels';
-import { attachedNetworks, networkAddresses } from '../../docker/networks/networks';
-import { assertHolder } from '../../docker/networks/shared-network';
+import { networkAddresses } from '../../docker/networks/networks';
+import { assertHolder, startNewHolder } from '../../docker/networks/shared-network';
 import { MARKED_CONTAINER, markFile } from '../../docker/records/temporary-marks';
 import { writeVolumeLabels } from '../../docker/volumes/node-volumes';
 import { DATA_CONF, DATA_DIR, type PlannedNode } from '../../domain/create/plan-topology';
@@ -74,11 +75,11 @@ export async function launchNodes(
   const holderUp = holder
     ? startHolder(engine, holder, what.network, operation.signal)
     : Promise.resolve(undefined);
-  const launched = forEachLimit(what.nodes, AT_A_TIME, async (node) => {
-    const id = await creating(() => {
-      operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
-      return createNode(engine, what, node, holder?.id, operation.signal);
-    });
+  const create = (node: PlannedNode): Promise<CreatedNode> => {
+    operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
+    return createNode(engine, what, node, holder?.id, operation.signal);
+  };
+  const start = async ({ node, id }: CreatedNode): Promise<void> => {
     const sharedNetwork = await holderUp;
     await startContainer(engine, id, operation.signal);
     const { address: ip, container: name } = node;
@@ -86,7 +87,27 @@ export async function launchNodes(
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
     const place = { ...node, container };
     members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate));
-  });
+  };
+  const launchAlone = async (node: PlannedNode): Promise<void> => {
+    const created = await creating(async () => {
+      const one = await create(node);
+      await putFiles(engine, one.id, DATA_DIR, one.files, { folders: one.folders, signal: operation.signal });
+      return one;
+    });
+    await start(created);
+  };
+  const launchInGroups = async (): Promise<void> => {
+    const helper = { topology: what.topologyId, image: what.image ?? what.spec.image };
+    for (let at = 0; at < what.nodes.length; at += AT_A_TIME) {
+      const group = what.nodes.slice(at, at + AT_A_TIME);
+      const created = await settleAll(group.map((node) => creating(() => create(node))));
+      await putIntoVolumes(engine, helper, created, operation.signal);
+      await settleAll(created.map(start));
+    }
+  };
+  // A killed addition is undone node by node, and a helper that it had left would keep their volumes in use.
+  const sharesUploads = hasSlowUploads(engine) && what.addition === undefined && what.nodes.length > 2;
+  const launched = sharesUploads ? launchInGroups() : forEachLimit(what.nodes, AT_A_TIME, launchAlone);
   await settleAll<unknown>([holderUp, launched, preloadClient()]);
   return what.nodes.flatMap((node) => members.get(node) ?? []);
 }
@@ -100,9 +121,7 @@ async function startHolder(
   network: string,
   signal: AbortSignal,
 ): Promise<ContainerFacts['sharedNetwork']> {
-  if (state !== 'created') return { holder: name, ip };
-  await startContainer(engine, id, signal);
-  return { holder: name, ip: (await attachedNetworks(engine, id)).get(network)?.address };
+  return { holder: name, ip: state === 'created' ? await startNewHolder(engine, id, network, signal) : ip };
 }
 
 /** A node's role in its topology, and how its server is reached. */
@@ -144,6 +163,12 @@ export function connectTo(
   };
 }
 
+/** A node's container, and the files that its volume still needs. */
+interface CreatedNode extends VolumeContent {
+  readonly node: PlannedNode;
+  readonly id: string;
+}
+
 /** @param holder the id of the container whose network it shares, if any */
 async function createNode(
   engine: Engine,
@@ -151,7 +176,7 @@ async function createNode(
   node: PlannedNode,
   holder: string | undefined,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<CreatedNode> {
   const { spec, topologyId, network, containers } = what;
   const start = await what.start;
   const topology = { topology: topologyId, name: spec.name, file: what.file, machine: node.machine };
@@ -210,6 +235,5 @@ async function createNode(
     .filter((path) => path !== '.')
     .map((path) => ({ path, mode: 0o700, ...owner }));
   const marks = what.temporary ? [markFile(containerId)] : [];
-  await putFiles(engine, containerId, DATA_DIR, [...files, ...marks], { folders, signal });
-  return containerId;
+  return { node, id: containerId, volume: node.volume, files: [...files, ...marks], folders };
 }

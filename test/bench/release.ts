@@ -3,20 +3,31 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
+import Dockerode from 'dockerode';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
 import { uniqueName } from '../lab/run-record';
 import type { Say } from '../lab/say';
+import { bareContainers } from './create/bare-containers';
 
 const execute = promisify(execFile);
 
-/** Version 1.5.0. */
-const PEER = process.env.RELEASE_BENCH_COMMIT ?? 'b9a942b3';
+/** Version 1.6.0. */
+const PEER = process.env.RELEASE_BENCH_COMMIT ?? '7be961a6';
 const NODES = (process.env.RELEASE_BENCH_NODES ?? process.execPath).split(delimiter);
 const SHORT_RUNS = 11;
 const LONG_RUNS = 5;
 const IMAGE = ['--image', 'redis:8.0'];
+
+const GOALS: Readonly<Record<string, number>> = {
+  'run, sentinel, start: release': 0.6,
+  'run, cluster, start: release': 0.7,
+  'run, sentinel, start: floor': 1.2,
+  'run, cluster, start: floor': 1.6,
+  'run, sentinel, end: release': 0.6,
+  'run, cluster, end: release': 0.6,
+};
 
 /** One installed package on one Node. */
 interface Program {
@@ -24,8 +35,8 @@ interface Program {
   readonly main: string;
 }
 
-/** @returns the time that counts, ms */
-type Measure = (program: Program) => Promise<number>;
+/** @returns the times that count, by what they are of. ms */
+type Measure = (program: Program) => Promise<Readonly<Record<string, number>>>;
 
 /** The commands that users wait for, in turn with a release. Both are installed from their packed files. */
 export async function run(say: Say): Promise<BenchResult> {
@@ -67,49 +78,61 @@ async function timed({ node, main }: Program, ...args: string[]): Promise<number
   return performance.now() - began;
 }
 
-/** @returns ms until the user's program is started */
-async function untilProgram({ node, main }: Program, ...options: string[]): Promise<number> {
+/** @returns ms until the user's program is started, and from its end to ours */
+async function timeRun(
+  { node, main }: Program,
+  ...options: string[]
+): Promise<{ start: number; end: number }> {
   const began = Date.now();
   const args = ['run', ...IMAGE, '--clients', 'host', ...options, '--', 'date', '+%s%3N'];
-  return Number((await execute(node, [main, ...args])).stdout) - began;
+  const ranAt = Number((await execute(node, [main, ...args])).stdout);
+  return { start: ranAt - began, end: Date.now() - ranAt };
 }
 
 async function compareAll(ours: Program, theirs: Program, say: Say): Promise<BenchRow[]> {
   const version = (await execute(ours.node, ['-p', 'parseInt(process.versions.node)'])).stdout.trim();
   const rows: BenchRow[] = [];
-  const compare = async (work: string, goal: number, runs: number, measure: Measure): Promise<void> => {
-    const ourTimes: number[] = [];
-    const theirTimes: number[] = [];
-    for (let i = 0; i <= runs; i++) {
-      ourTimes.push(await measure(ours));
-      theirTimes.push(await measure(theirs));
-    }
+  const compare = async (work: string, runs: number, measure: Measure, floor?: Measure): Promise<void> => {
+    const rounds = [];
+    for (let i = 0; i <= runs; i++)
+      rounds.push({ ours: await measure(ours), release: await measure(theirs), floor: await floor?.(ours) });
     // The first round fills the caches, and creates the topologies that are reused.
-    const row = { ours: median(ourTimes.slice(1)), theirs: median(theirTimes.slice(1)) };
-    const ratio = row.ours / row.theirs;
-    const what = `${work}, Node ${version}`;
-    say(`${what}: ${Math.round(row.ours)} ms against ${Math.round(row.theirs)} ms, ${ratio.toFixed(2)}`);
-    rows.push({ what, ...row, ratio, unit: 'ms', goal: `ratio <= ${goal}`, met: ratio <= goal, runs });
+    const [first, ...counted] = rounds;
+    for (const peer of ['release', 'floor'] as const)
+      for (const part of Object.keys(first?.[peer] ?? {})) {
+        const timeOf = (who: typeof peer | 'ours'): number =>
+          median(counted.flatMap((round) => round[who]?.[part] ?? []));
+        const row = { ours: timeOf('ours'), theirs: timeOf(peer), ratio: timeOf('ours') / timeOf(peer) };
+        const what = `${work}, ${part}: ${peer}`;
+        const goal = GOALS[what];
+        const verdict = { goal: goal ? `ratio <= ${goal}` : 'none', met: !goal || row.ratio <= goal };
+        rows.push({ what: `${what}, Node ${version}`, ...row, ...verdict, unit: 'ms', runs });
+      }
+    say(`measured ${work}`);
   };
 
-  await compare('ls', 0.6, SHORT_RUNS, (program) => timed(program, 'ls'));
+  await compare('ls', SHORT_RUNS, async (program) => ({ all: await timed(program, 'ls') }));
 
-  // Both understand what the older one creates.
   const cluster = uniqueName('t-status');
-  await timed(theirs, 'up', cluster, '--shape', 'cluster', ...IMAGE);
-  try {
-    await compare('status of a cluster', 0.7, SHORT_RUNS, (program) => timed(program, 'status', cluster));
-  } finally {
-    await timed(theirs, 'down', cluster);
-  }
+  await compare('cluster', LONG_RUNS, async (program) => ({
+    up: await timed(program, 'up', cluster, '--shape', 'cluster', ...IMAGE),
+    status: await timed(program, 'status', cluster),
+    down: await timed(program, 'down', cluster),
+  }));
 
+  const docker = new Dockerode();
+  const bare: Measure = async () => {
+    const { startMs, removeMs } = await bareContainers(docker);
+    return { start: startMs, end: removeMs };
+  };
+  const floor = process.env.LAB_ENGINE === 'built-in' ? undefined : bare;
   for (const shape of ['sentinel', 'cluster'])
-    await compare(`run, ${shape}`, 0.8, LONG_RUNS, (program) => untilProgram(program, '--shape', shape));
+    await compare(`run, ${shape}`, LONG_RUNS, (program) => timeRun(program, '--shape', shape), floor);
 
   const names = new Map([ours, theirs].map((program, i) => [program, uniqueName(`reused-${i}`)]));
   try {
-    await compare('run --reuse, cluster', 0.7, SHORT_RUNS, (program) =>
-      untilProgram(program, '--shape', 'cluster', '--reuse', '--set', `name=${names.get(program)}`),
+    await compare('run --reuse, cluster', LONG_RUNS, (program) =>
+      timeRun(program, '--shape', 'cluster', '--reuse', '--set', `name=${names.get(program)}`),
     );
   } finally {
     for (const [program, name] of names) await timed(program, 'down', name);

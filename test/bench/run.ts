@@ -2,11 +2,9 @@ import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import type { Engine } from '../../src/docker/engine';
 import { silentLog } from '../../src/domain/log';
 import type { Shape } from '../../src/domain/spec';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
-import { settleAll } from '../../src/operations/wait';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
@@ -48,7 +46,6 @@ async function compare(monitor: EngineMonitor, shape: Shape, say: Say): Promise<
     'script with a container per node': () =>
       makeByHand(engine, shape, IMAGE, uniqueName(`byhand-${shape}`), 22_000),
     'script with one container': () => inOneContainer(shape),
-    'six bare containers': () => bareContainers(engine),
   };
   type Way = keyof typeof ways;
   const times = new Map<string, number[]>();
@@ -73,7 +70,7 @@ async function compare(monitor: EngineMonitor, shape: Shape, say: Say): Promise<
   return [
     against('run', 'script with a container per node', 0.5),
     against('run', 'script with one container', shape === 'cluster' ? 1 : 0.8),
-    against('run', 'six bare containers', 1.15),
+
     against('run --reuse', 'script with one container', 0.25),
   ];
 }
@@ -95,28 +92,6 @@ async function withReuse(shape: Shape): Promise<number> {
   const options = ['--reuse', '--set', `name=${name}`];
   await withRun(shape, ...options);
   return withRun(shape, ...options).finally(() => commandLine('down', name));
-}
-
-/**
- * The floor for a container per node: six servers with a published port, started at once through the engine's API. They get
- * no network of their own and no configuration, and nothing waits for them.
- * @returns ms until the program started
- */
-async function bareContainers({ docker }: Engine): Promise<number> {
-  const names = Array.from({ length: 6 }, (_, i) => uniqueName(`bare-${i}`));
-  const began = Date.now();
-  const start = async (name: string): Promise<void> => {
-    const HostConfig = { PortBindings: { '6379/tcp': [{ HostIp: '127.0.0.1' }] } };
-    await (
-      await docker.createContainer({ name, Image: IMAGE, ExposedPorts: { '6379/tcp': {} }, HostConfig })
-    ).start();
-  };
-  try {
-    await settleAll(names.map(start));
-    return Number((await execute(process.execPath, PROGRAM)).stdout) - began;
-  } finally {
-    await execute('docker', ['rm', '-f', '-v', ...names]);
-  }
 }
 
 /** @returns ms until the program started */

@@ -1,6 +1,6 @@
 import { errorMessage, Failure } from '../domain/failure';
+import { needsClusterRefresh } from '../domain/observed/time-series';
 import { NEVER, type OperationContext } from '../domain/operation-context';
-import { needsClusterRefresh } from '../domain/parse/time-series';
 import { text } from '../domain/text';
 import type { ServerAccess } from '../monitor/roles';
 import type { NodeConnection } from '../redis/connection';

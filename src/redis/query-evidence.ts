@@ -8,10 +8,10 @@ import {
   type SlotKeys,
   settingsIn,
 } from '../domain/observed/evidence';
+import { needsClusterRefresh, timeSeriesUse } from '../domain/observed/time-series';
 import { commandCounts } from '../domain/parse/client-list';
 import { parseInfo } from '../domain/parse/info';
 import { fieldsOf } from '../domain/parse/sentinel';
-import { needsClusterRefresh, timeSeriesUse } from '../domain/parse/time-series';
 import { timeLimits } from '../time-limits';
 import type { NodeConnection } from './connection';
 import { accessIn, askDeniedCommands, passwordFingerprint } from './query-access';

@@ -1,7 +1,7 @@
-import type { TimeSeriesUse } from '../parse/time-series';
 import type { Persistence } from '../spec';
 import type { Hold } from './hold';
 import type { ProcessFacts } from './process-facts';
+import type { TimeSeriesUse } from './time-series';
 
 /**
  * What the rules in `findings` need beyond a node's regular answers. Collected once a minute, and only while a view

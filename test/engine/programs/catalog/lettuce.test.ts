@@ -48,7 +48,7 @@ testEntry('Spring Boot', {
     { ...withSessions('Spring Boot 3'), failure: 'silentSentinel', situation: frozen() },
     { ...withSessions('Spring Boot'), failure: 'silentCluster' },
     { ...withSessions('Spring Boot'), failure: 'fixedSentinel' },
-    { ...withSessions('Spring Boot 3'), failure: 'fixedCluster' },
+    { ...withSessions('Spring Boot'), failure: 'fixedCluster' },
     { ...withSessions('Spring Boot 3'), failure: 'stopped' },
   ],
 });

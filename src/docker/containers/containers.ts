@@ -42,8 +42,6 @@ interface ContainerOptions {
     readonly target: string;
     readonly labels?: Readonly<Record<string, string>>;
   };
-  /** Existing volumes to mount as well. */
-  readonly otherVolumes?: readonly { readonly name: string; readonly target: string }[];
   /** Linux capabilities to keep; none by default. */
   readonly capabilities?: readonly string[];
   /** Undefined for no limits. */
@@ -97,8 +95,7 @@ export async function createContainer(
 }
 
 function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
-  const { network, volume, otherVolumes = [] } = options;
-  const volumes = [...(volume ? [volume] : []), ...otherVolumes];
+  const { network, volume } = options;
   const published = options.publish ?? [];
   const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
   return {
@@ -125,7 +122,7 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       ),
       ...(networkMode ? { NetworkMode: networkMode } : {}),
       ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
-      ...(volumes.length > 0 && { Mounts: volumes.map(mount) }),
+      ...(volume ? { Mounts: [mount(volume)] } : {}),
     },
     ...(network
       ? {

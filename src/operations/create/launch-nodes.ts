@@ -9,7 +9,6 @@ import {
 import { exitReport } from '../../docker/containers/logs';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files/files';
-import { hasSlowUploads, putIntoVolumes, type VolumeContent } from '../../docker/files/put-into-volumes';
 import { OFF_LOOPBACK, writeNodeLabels } from '../../docker/labels';
 import { networkAddresses } from '../../docker/networks/networks';
 import { assertHolder, startNewHolder } from '../../docker/networks/shared-network';
@@ -75,11 +74,11 @@ export async function launchNodes(
   const holderUp = holder
     ? startHolder(engine, holder, what.network, operation.signal)
     : Promise.resolve(undefined);
-  const create = (node: PlannedNode): Promise<CreatedNode> => {
-    operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
-    return createNode(engine, what, node, holder?.id, operation.signal);
-  };
-  const start = async ({ node, id }: CreatedNode): Promise<void> => {
+  const launched = forEachLimit(what.nodes, AT_A_TIME, async (node) => {
+    const id = await creating(() => {
+      operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
+      return createNode(engine, what, node, holder?.id, operation.signal);
+    });
     const sharedNetwork = await holderUp;
     await startContainer(engine, id, operation.signal);
     const { address: ip, container: name } = node;
@@ -87,27 +86,7 @@ export async function launchNodes(
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
     const place = { ...node, container };
     members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate));
-  };
-  const launchAlone = async (node: PlannedNode): Promise<void> => {
-    const created = await creating(async () => {
-      const one = await create(node);
-      await putFiles(engine, one.id, DATA_DIR, one.files, { folders: one.folders, signal: operation.signal });
-      return one;
-    });
-    await start(created);
-  };
-  const launchInGroups = async (): Promise<void> => {
-    const helper = { topology: what.topologyId, image: what.image ?? what.spec.image };
-    for (let at = 0; at < what.nodes.length; at += AT_A_TIME) {
-      const group = what.nodes.slice(at, at + AT_A_TIME);
-      const created = await settleAll(group.map((node) => creating(() => create(node))));
-      await putIntoVolumes(engine, helper, created, operation.signal);
-      await settleAll(created.map(start));
-    }
-  };
-  // A killed addition is undone node by node, and a helper that it had left would keep their volumes in use.
-  const sharesUploads = hasSlowUploads(engine) && what.addition === undefined && what.nodes.length > 2;
-  const launched = sharesUploads ? launchInGroups() : forEachLimit(what.nodes, AT_A_TIME, launchAlone);
+  });
   await settleAll<unknown>([holderUp, launched, preloadClient()]);
   return what.nodes.flatMap((node) => members.get(node) ?? []);
 }
@@ -163,12 +142,6 @@ export function connectTo(
   };
 }
 
-/** A node's container, and the files that its volume still needs. */
-interface CreatedNode extends VolumeContent {
-  readonly node: PlannedNode;
-  readonly id: string;
-}
-
 /** @param holder the id of the container whose network it shares, if any */
 async function createNode(
   engine: Engine,
@@ -176,7 +149,7 @@ async function createNode(
   node: PlannedNode,
   holder: string | undefined,
   signal: AbortSignal,
-): Promise<CreatedNode> {
+): Promise<string> {
   const { spec, topologyId, network, containers } = what;
   const start = await what.start;
   const topology = { topology: topologyId, name: spec.name, file: what.file, machine: node.machine };
@@ -235,5 +208,6 @@ async function createNode(
     .filter((path) => path !== '.')
     .map((path) => ({ path, mode: 0o700, ...owner }));
   const marks = what.temporary ? [markFile(containerId)] : [];
-  return { node, id: containerId, volume: node.volume, files: [...files, ...marks], folders };
+  await putFiles(engine, containerId, DATA_DIR, [...files, ...marks], { folders, signal });
+  return containerId;
 }

@@ -74,3 +74,21 @@ test.each(['client', 'server'])(
     expect(stuck.writableLength).toBe(65_536);
   },
 );
+
+test('forwards while the user’s test has fake timers', { timeout: 10_000 }, async () => {
+  const { client } = await forwardTo((socket) => socket.once('data', () => socket.end('+PONG\r\n')));
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  client.write('PING\r\n');
+  expect(String(await buffer(client))).toBe('+PONG\r\n');
+});
+
+test.each(['close', 'silence'] as const)('a command that was counted is sent before a %s', (end) => {
+  const [client, server] = [new PassThrough(), new PassThrough()];
+  const sent: string[] = [];
+  server._write = (chunk) => void sent.push(String(chunk));
+  const link = new Link(client, server, () => listenerOf([]));
+  client.emit('data', Buffer.from('INCR a\r\n'));
+  link[end]();
+  expect(sent).toEqual(['INCR a\r\n']);
+});

@@ -74,14 +74,14 @@ test.each<[string, Way, Seen, string[], string]>([
     'Lettuce',
     'endpoint',
     { behavior: { keepsSending: true } },
-    ['client.connect()', 'sockets.close()'],
+    ['withTimeout', 'client.connect()', 'timeout=2s', 'sockets.close()'],
     'only fails the command',
   ],
   [
     'Lettuce',
     'endpoint',
     { ...blocked(1000), behavior: { keepsSending: true } },
-    ['client.connect()', 'sockets.close()'],
+    ['withTimeout', 'client.connect()', 'timeout=', 'sockets.close()'],
     'only fails the command',
   ],
   [

@@ -158,7 +158,6 @@ export const SPRING_BOOT: Framework = {
   client: LETTUCE,
   cures: {
     silentEndpoint: [
-      // Further commands on a silent connection prove no timeout: they may come from another thread.
       properties(),
       MIND_THE_START,
       { how: ADD_BEAN, line: () => masterWatchdog('redis.ping();') },

@@ -161,16 +161,13 @@ function seenTimeout(program: ProgramImpact): number | undefined {
   return ms > longestWaitSeconds(program) * 1000 ? ms : undefined;
 }
 
-/** Only behind an endpoint will any timeout do. To look up a master, Lettuce needs one that its traffic cannot prove. */
-const onlyFailsCommands = ({ via, behavior }: ProgramImpact, library: ClientLibrary | undefined): boolean =>
-  Boolean(library?.keepsConnection && via === 'endpoint' && behavior?.keepsSending);
-
 /** The timeout for ordinary commands, unless the program has one. */
 function commandFixes(program: ProgramImpact, library: ClientLibrary | undefined): Fix[] {
   const { waited, behavior } = program;
   const line = timeoutOf(program, library);
+  // Traffic cannot prove a timeout that keeps its connection: further commands may come from another thread.
   const hasTimeout = library?.keepsConnection
-    ? !line || onlyFailsCommands(program, library)
+    ? !line
     : seenTimeout(program) !== undefined || (library?.defaultTimeout && (waited || behavior));
   if (hasTimeout) return [];
   const general = text(
@@ -217,7 +214,7 @@ function blockingFixes(
         failure,
       };
     });
-  if (onlyFailsCommands(program, library)) return shortening;
+
   const names = namesOf(waited, A_BLOCKING_COMMAND);
   if (library && graceMs) {
     const why = text(

@@ -43,7 +43,7 @@ export interface ClientWork {
 export interface ClientBehavior {
   /** It closed a connection on which an ordinary command had waited this long, as a socket timeout does. ms */
   readonly closesAfterMs?: number | undefined;
-  /** It sent further commands on a connection that had stopped answering, as a client does whose timeout only fails them. */
+  /** It sent further commands on a connection that had stopped answering, after a timeout or from another thread. */
   readonly keepsSending?: boolean | undefined;
   /** It asked for the cluster's slots again and again before the fault, or during it. */
   readonly refreshesSlots?: boolean | undefined;

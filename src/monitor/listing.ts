@@ -62,6 +62,9 @@ const MAKING_MS = 2000;
  */
 const RECHECK_MS = 5000;
 
+/** While nobody is viewing them, our own creations and removals are listed only if they take this long, ms. */
+const UNWATCHED_MS = 30_000;
+
 /** How long a full listing waits for containers that are being examined, ms. */
 const EXAMINED_WITHIN_MS = 1500;
 
@@ -146,7 +149,7 @@ export class Listing {
     this.#exits.hear(event, Date.now());
     // A creation or removal causes dozens of events, and ends with a listing of its own.
     if (this.#options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
-    else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), RECHECK_MS);
+    else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), UNWATCHED_MS);
   }
 
   #isOfOwnWork({ topology = '', containerId, action }: EngineEvent): boolean {

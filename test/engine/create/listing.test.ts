@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Listing } from '../../../src/monitor/listing';
 import { EngineRelay } from '../../fixtures/engine-relay';
 
 const relay = new EngineRelay();
@@ -8,8 +9,10 @@ afterAll(() => relay.close());
 test('a command that has just started lists the engine once, and again whenever it asks again', async () => {
   const monitor = relay.monitor();
   onTestFinished(() => monitor.dispose());
-  // Only a full listing asks for the backups.
-  const fullListings = () => relay.requests.filter((line) => /^GET \/volumes.*\.saved/.test(line)).length;
+  // Events of other tests cause the same requests as a full listing.
+  const everything = vi.spyOn(Listing.prototype, 'everything');
+  onTestFinished(() => everything.mockRestore());
+  const fullListings = () => everything.mock.calls.length;
   await monitor.relist();
   expect(fullListings()).toBe(1);
   await monitor.relist();

@@ -26,7 +26,7 @@ function delayAfter(events: { action: string; topology?: string }[], isLookedAt:
 
 test.each(['new', 'old'])('the events of work on %s that nobody is viewing are listed late', (topology) => {
   expect(delayAfter([{ action: 'kill', topology }, { action: 'network disconnect' }], false)).toBeCloseTo(
-    5000,
+    30_000,
     -1,
   );
 });

@@ -1,4 +1,4 @@
 // Loaded with --require: prints each HTTP request of the process.
 require('node:diagnostics_channel').subscribe('http.client.request.start', ({ request }) => {
-  console.log(`${request.method} ${request.path}`);
+  process.stdout.write(`${request.method} ${request.path}\n`);
 });

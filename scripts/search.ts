@@ -5,7 +5,7 @@ import { builtInSocket, endBuiltInEngine } from '../src/docker/connection/built-
 import { listTopologyContainers } from '../src/docker/containers/containers';
 import { LABEL } from '../src/docker/labels';
 import { listTopologyVolumes } from '../src/docker/volumes/volumes';
-import { removeByLabel } from '../src/operations/remove-topology';
+import { removeByLabel } from '../src/operations/removal/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
 import { bundleEngine, startCopy } from '../test/built-in/own-engine';
 import { Fixture } from '../test/fixtures/fixture';

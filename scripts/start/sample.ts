@@ -9,7 +9,7 @@ import { containerOf, observedRole } from '../../src/domain/topology';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import type { Say } from '../../test/lab/say';
 
 /** The sample topology, as described by `npm start`. */

@@ -63,6 +63,7 @@ const pathsOf = (...[engine, journeys = '']: Tests): string[] => [
 ];
 
 const EDITOR = ['test/host/', ...pathsOf('', 'first-steps refusals reload')];
+const OPERATIONS = pathsOf('create/ data-safety/stop-start data-safety/restart');
 
 /** Folders that serve many features, with the tests of what they do themselves. Only those that end in `/` include their subfolders. */
 const SHARED: Readonly<Record<string, readonly string[]>> = {
@@ -81,7 +82,10 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
   'src/domain/util': pathsOf('create/create findings/'),
   'src/domain/parse': pathsOf('findings/ discovery/'),
   'src/monitor': pathsOf('create/engine-away create/routes discovery/ findings/'),
-  'src/operations': pathsOf('create/ data-safety/stop-start data-safety/restart'),
+  'src/operations': OPERATIONS,
+  'src/operations/nodes': OPERATIONS,
+  'src/operations/removal': OPERATIONS,
+  'src/operations/settings': OPERATIONS,
   'src/redis': pathsOf('create/routes create/reachability tls/ console/'),
   'src/ui': EDITOR,
   'src/ui/commands': EDITOR,

@@ -9,8 +9,8 @@ import { render, type Text, text } from '../domain/text';
 import type { Provisioner } from '../monitor/roles';
 import { transcriptOf } from '../monitor/transcript';
 import { startNodes, stopNodes } from './lifecycle';
-import { explained } from './node-handle';
-import { NotYet, waitUntil } from './wait';
+import { explained } from './nodes/node-handle';
+import { NotYet, waitUntil } from './nodes/wait';
 
 /** Enough for a failover after a split vote. */
 const STEP_MS = 90_000;

@@ -8,7 +8,7 @@ import { serverStartOf, serverVersionOf } from './create/inspect-image';
 import { asBytes } from './restart/node-config';
 import { withTrialServer } from './restart/trial-server';
 import { runningImage } from './running-image';
-import { readSettings } from './server-settings';
+import { readSettings } from './settings/server-settings';
 
 /**
  * The settings and users that a data node would have if nobody had changed it by hand. A temporary server tells, since

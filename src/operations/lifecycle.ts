@@ -25,15 +25,15 @@ import { withStopNote } from './copies/note-stop';
 import { releaseAfterFailure, releaseHolds } from './holds/release-holds';
 import { beforeRestart, beforeStop, lossByStopping } from './newest-copy/before-stop';
 import type { StartOptions } from './newest-copy/plan-starts';
+import type { Remark } from './nodes/remark';
+import { forEachLimit, NotYet, waitUntil } from './nodes/wait';
 import { rebuildTopology } from './rebuild/rebuild-topology';
-import type { Remark } from './remark';
 import { discardSyncSnapshots } from './sync-snapshot';
 import { assertStoppable } from './take-down/assert-stoppable';
 import { bringBack } from './take-down/bring-back';
 import { finishOpenSlots } from './take-down/finish-open-slots';
 import { stopContainerOf } from './take-down/stop-container';
 import { confirmStarted } from './verify/node-states';
-import { forEachLimit, NotYet, waitUntil } from './wait';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
 const AT_A_TIME = 3;

@@ -14,8 +14,8 @@ import { containerOf, masterOf, observedRole } from '../domain/topology';
 import { userAction } from '../domain/user-actions';
 import type { NodeControl } from '../monitor/roles';
 import { keepOverwritten } from './failover/keep-overwritten';
-import { explained } from './node-handle';
-import type { Remark } from './remark';
+import { explained } from './nodes/node-handle';
+import type { Remark } from './nodes/remark';
 import { informSentinels, returnedMasters } from './take-down/misled-sentinels';
 
 /**

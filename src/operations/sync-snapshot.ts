@@ -8,7 +8,7 @@ import type { EngineAccess, NodeControl } from '../monitor/roles';
 import { dumpFileOf, type SavingMaster, tidy } from './backup/consistent-save';
 import { SERVER_GID, SERVER_UID } from './create/inspect-image';
 import { readSnapshotBeginning } from './decode-snapshot';
-import { settleAll } from './wait';
+import { settleAll } from './nodes/wait';
 
 /** A replica logs several lines a second while its master is away. */
 export const LOG_LINES = 20_000;

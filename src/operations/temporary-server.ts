@@ -6,7 +6,7 @@ import type { Login } from '../domain/secrets';
 import type { Text } from '../domain/text';
 import { serverTarget } from '../monitor/server-target';
 import { NodeConnection } from '../redis/connection';
-import { NotYet, waitUntil } from './wait';
+import { NotYet, waitUntil } from './nodes/wait';
 
 /** Loading several gigabytes takes a while. In ms. */
 export const LOADED_MS = 600_000;

@@ -6,7 +6,7 @@ import { defaultSpec, type Shape } from '../../src/domain/spec';
 import { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { uniqueName } from '../lab/run-record';

@@ -10,7 +10,7 @@ import { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { runFailover } from '../../src/operations/failover/run-failover';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { uniqueName } from '../lab/run-record';

@@ -15,7 +15,7 @@ import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { moveSlots } from '../../src/operations/migration/move-slots';
 import { Migrations } from '../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import { firstSlots, master, moveOf } from '../fixtures/slot-moves';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { copyImage, removeContainers } from '../lab/engines/docker-at';

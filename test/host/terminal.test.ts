@@ -12,7 +12,7 @@ import { containerOf } from '../../src/domain/topology';
 import type { TestApi } from '../../src/extension';
 import { connectedPrograms } from '../../src/monitor/connected-programs';
 import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import { NodeTerminal } from '../../src/ui/redis-cli-terminal';
 import { eventually } from './eventually';
 import { activated } from './extension';

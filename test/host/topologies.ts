@@ -3,7 +3,7 @@ import { defaultSpec, type Shape, type Spec } from '../../src/domain/spec';
 import type { TestApi } from '../../src/extension';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
 
 const work: OperationContext = { signal: new AbortController().signal, step: () => {} };

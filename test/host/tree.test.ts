@@ -4,7 +4,7 @@ import type { OperationContext } from '../../src/domain/operation-context';
 import { defaultSpec } from '../../src/domain/spec';
 import type { TestApi } from '../../src/extension';
 import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/remove-topology';
+import { removeTopology } from '../../src/operations/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
 import { eventually } from './eventually';
 import { activated } from './extension';

@@ -2,7 +2,7 @@ import { listBackups } from '../../src/docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import type { Shape, Spec } from '../../src/domain/spec';
 import { deleteBackup } from '../../src/operations/backup/create-backup';
-import { removeByLabel } from '../../src/operations/remove-topology';
+import { removeByLabel } from '../../src/operations/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { nextPorts } from '../lab/port-blocks';
 import { uniqueName } from '../lab/run-record';

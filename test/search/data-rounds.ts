@@ -2,7 +2,7 @@ import { applicationOn } from '../../src/app/application';
 import { errorMessage } from '../../src/domain/failure';
 import type { TopologySnapshot } from '../../src/domain/snapshot';
 import type { Shape, Spec } from '../../src/domain/spec';
-import { removeByLabel } from '../../src/operations/remove-topology';
+import { removeByLabel } from '../../src/operations/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { RoundTrip } from '../fixtures/generated-data/round-trip';
 import { LAB_IMAGES } from '../lab/images';

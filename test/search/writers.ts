@@ -5,7 +5,7 @@ import { slotOwners } from '../../src/domain/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/snapshot';
 import { nodeAt, observedRole } from '../../src/domain/topology';
 import type { EngineMonitor } from '../../src/monitor/engine-monitor';
-import { ownConnection } from '../../src/operations/node-handle';
+import { ownConnection } from '../../src/operations/nodes/node-handle';
 import type { NodeConnection } from '../../src/redis/connection';
 import { ServerError } from '../../src/redis/reply';
 import { lacking } from './recover';

@@ -2,7 +2,7 @@ import type { ClientLocation } from '../../domain/connection-code/connection-inf
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { announceCommands, announceFor } from '../../operations/announce-endpoints';
+import { announceCommands, announceFor } from '../../operations/nodes/announce-endpoints';
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
 

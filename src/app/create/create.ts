@@ -9,7 +9,7 @@ import { type Text, text } from '../../domain/text';
 import { choosePorts } from '../../operations/create/choose-ports';
 import { createTopology as create, type LoadData } from '../../operations/create/create-topology';
 import { generatePassword, secretsFor } from '../../operations/create/new-secrets';
-import { PartlyRemoved, removeTopology as remove } from '../../operations/remove-topology';
+import { PartlyRemoved, removeTopology as remove } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import type { Seed } from '../backup/seed';
 import { runOperation } from '../run-operation';

@@ -9,7 +9,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { EngineAccess, ServerAccess } from '../../monitor/roles';
-import { rest } from '../../operations/wait';
+import { rest } from '../../operations/nodes/wait';
 import { hasBridge, type Target } from '../../redis/dial';
 import { repliesAt, whyUnproven } from '../../redis/published-port';
 import { scaled } from '../../time-limits';

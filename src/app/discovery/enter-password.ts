@@ -7,7 +7,7 @@ import { text } from '../../domain/text';
 import { containerOf, hasContainer } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { lockedSentinels } from '../../operations/failover/find-sentinels';
-import { explained } from '../../operations/node-handle';
+import { explained } from '../../operations/nodes/node-handle';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.

@@ -13,9 +13,9 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { dataNodes, observedRole } from '../../domain/topology';
 import { connectedPrograms } from '../../monitor/connected-programs';
-import { ProgramObserver } from '../../operations/observe-programs';
+import { NotYet, rest, waitUntil } from '../../operations/nodes/wait';
 import { directClientNames } from '../../operations/programs/direct-clients';
-import { NotYet, rest, waitUntil } from '../../operations/wait';
+import { ProgramObserver } from '../../operations/programs/observe-programs';
 import type { Application } from '../application';
 
 /** Time for a program that has begun to work to open its other connections, ms. */

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { DrillPrograms, type DrillTimes } from '../../operations/drill/drill-programs';
 import { type DrilledEndpoint, EndpointPrograms } from '../../operations/drill/endpoint-programs';
-import { NotYet, waitUntil } from '../../operations/wait';
+import { NotYet, waitUntil } from '../../operations/nodes/wait';
 import type { Application } from '../application';
 import { failOver } from '../failover/failover';
 

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { holdsIn } from '../../domain/take-down/records';
 import { text } from '../../domain/text';
 import { releaseHolds } from '../../operations/holds/release-holds';
-import type { Remark } from '../../operations/remark';
+import type { Remark } from '../../operations/nodes/remark';
 import { resumeSentinels } from '../../operations/resume-sentinels';
 import type { Application } from '../application';
 import { TopologyBusy } from '../locks/topology-locks';

@@ -6,8 +6,8 @@ import { programsOutcome } from '../../domain/programs/programs-outcome';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
-import { ProgramObserver } from '../../operations/observe-programs';
-import { NotYet, waitUntil } from '../../operations/wait';
+import { NotYet, waitUntil } from '../../operations/nodes/wait';
+import { ProgramObserver } from '../../operations/programs/observe-programs';
 import type { Application } from '../application';
 
 /**

@@ -6,7 +6,7 @@ import { existing } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { NotYet, waitUntil } from '../../operations/wait';
+import { NotYet, waitUntil } from '../../operations/nodes/wait';
 import { scaled } from '../../time-limits';
 import type { Application } from '../application';
 

@@ -4,7 +4,7 @@ import { readOffers } from '../../docker/records/reuse-offers';
 import { errorMessage, Failure } from '../../domain/failure';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
-import { explained, nodeHandles } from '../../operations/node-handle';
+import { explained, nodeHandles } from '../../operations/nodes/node-handle';
 import { assertUntouched, forgetReads } from '../../operations/temporary/reset-topology';
 import type { Application } from '../application';
 

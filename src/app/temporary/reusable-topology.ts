@@ -9,7 +9,8 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
 import { fetchImage, serverVersionOf } from '../../operations/create/inspect-image';
-import { explained, type NodeHandle, nodeHandles } from '../../operations/node-handle';
+import { explained, type NodeHandle, nodeHandles } from '../../operations/nodes/node-handle';
+import { settleAll } from '../../operations/nodes/wait';
 import { type NodeSetup, readSetup, withoutSecrets } from '../../operations/temporary/read-setup';
 import {
   assertRunning,
@@ -19,7 +20,6 @@ import {
   resetStatistics,
   restoreSetup,
 } from '../../operations/temporary/reset-topology';
-import { settleAll } from '../../operations/wait';
 import type { Application } from '../application';
 import type { Seed } from '../backup/seed';
 import { interruptedDrillNotes } from '../drill/interrupted-drills';

@@ -5,8 +5,8 @@ import { readPins, takeOverRunLease } from '../../docker/leases/run-lease';
 import { readTemporary, removePin, type Temporary } from '../../docker/records/temporary-marks';
 import { removeVolume } from '../../docker/volumes/volumes';
 import { NEVER, type OperationContext } from '../../domain/operation-context';
-import { removeByLabel } from '../../operations/remove-topology';
-import { settleAll } from '../../operations/wait';
+import { settleAll } from '../../operations/nodes/wait';
+import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { removeTopology } from '../create/create';
 

@@ -18,7 +18,7 @@ import { needsHostClients, publishesOnLoopback, reachesContainers } from '../../
 import { firstFreePort } from '../../operations/create/choose-ports';
 import { createTopology, type LoadData } from '../../operations/create/create-topology';
 import { fetchImage } from '../../operations/create/inspect-image';
-import { removeByLabel } from '../../operations/remove-topology';
+import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';
 import { assertFreePorts, secretsFor, withFreePorts } from '../create/create';

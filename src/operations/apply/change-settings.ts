@@ -6,9 +6,9 @@ import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { infoOf } from '../keys/keyspace';
-import type { NodeHandle } from '../node-handle';
-import { readMemory } from '../read-memory';
-import { NotYet, settleAll, waitUntil } from '../wait';
+import type { NodeHandle } from '../nodes/node-handle';
+import { readMemory } from '../nodes/read-memory';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { readConfig, readMonitorOptions } from './read-running';
 
 /** A node did not take a setting, and all nodes have their previous values again. */

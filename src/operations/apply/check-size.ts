@@ -10,7 +10,7 @@ import type { NodeControl } from '../../monitor/roles';
 import { checkMoves } from '../migration/check-moves';
 import { countMoves, MigrationNodes } from '../migration/migration-node';
 import { lostCompactionRules } from '../migration/time-series-rules';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { assertAddressesFor } from '../scaling/allocate-addresses';
 
 type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;

@@ -10,9 +10,9 @@ import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { dataMasters } from '../backup/data-masters';
 import { describedSettings, handMadeSettings } from '../hand-made';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { OVERRIDDEN } from '../restart/trial-server';
-import { applySettings, readSettings } from '../server-settings';
+import { applySettings, readSettings } from '../settings/server-settings';
 
 /** What only the masters of a topology have, and not its description. Contains passwords. */
 export interface HandMade {

@@ -11,9 +11,9 @@ import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-import { explained, isData, type NodeHandle, remainingNodes } from '../node-handle';
-import { readMemory } from '../read-memory';
-import { settleAll } from '../wait';
+import { explained, isData, type NodeHandle, remainingNodes } from '../nodes/node-handle';
+import { readMemory } from '../nodes/read-memory';
+import { settleAll } from '../nodes/wait';
 
 /** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
 export async function readConfig(connection: NodeConnection, names: readonly string[]): Promise<Values> {

@@ -13,7 +13,7 @@ import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
 import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { asBytes } from '../restart/node-config';
 import { OVERRIDDEN, TrialExited, withTrialServer } from '../restart/trial-server';
 import { runningImage } from '../running-image';

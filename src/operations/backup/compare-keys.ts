@@ -12,7 +12,7 @@ import {
   sum,
   tryIn,
 } from '../keys/keyspace';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 import type { LoadedServer } from './loaded-server';
 import type { RestoreTarget } from './restore-target';
 import { COMPARE_COPY, FIND_MISMATCHES, READ_FINGERPRINTS, SHORT_STRING } from './scripts';

@@ -9,8 +9,8 @@ import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
 import { keyCounts, sum } from '../keys/keyspace';
-import { pauseWrites, type WritePause } from '../pause-writes';
-import { NotYet, waitUntil } from '../wait';
+import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 /** A master that saves a snapshot. */
 export interface SavingMaster {

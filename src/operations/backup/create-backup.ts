@@ -24,7 +24,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf, observedRole } from '../../domain/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../monitor/roles';
-import { explained, ownConnection } from '../node-handle';
+import { explained, ownConnection } from '../nodes/node-handle';
 import type { TemporaryServer } from '../temporary-server';
 import { withVolume } from './backup-volume';
 import {

@@ -11,7 +11,7 @@ import { containerOf, masterOf } from '../../domain/topology';
 import type { EngineAccess, NodeControl } from '../../monitor/roles';
 import { StartOver } from '../create/create-topology';
 import { runIn, settingOf } from '../keys/keyspace';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { dumpFileOf, written } from './consistent-save';
 import { measure } from './data-file';
 import { dataMasters } from './data-masters';

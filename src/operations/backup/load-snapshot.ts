@@ -5,9 +5,9 @@ import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { infoOf, type Server, settingOf } from '../keys/keyspace';
-import { ownConnection } from '../node-handle';
+import { ownConnection } from '../nodes/node-handle';
+import { rest, settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../temporary-server';
-import { rest, settleAll } from '../wait';
 import { isSaving, tidy } from './consistent-save';
 import {
   hasFailedRewrite,

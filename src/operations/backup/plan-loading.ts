@@ -7,7 +7,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { containerOf, masterOf } from '../../domain/topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/roles';
 import { fieldOf, infoOf, listOf, type Server, scanKeys, settingOf, sum, tryIn } from '../keys/keyspace';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 import type { LoadedServer } from './loaded-server';
 import type { RestorePlan } from './plan-restore';
 import { allowsDebug } from './reload';

@@ -8,8 +8,8 @@ import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../keys/keyspace';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { LOADED_MS } from '../temporary-server';
-import { NotYet, waitUntil } from '../wait';
 import { idle, isSaving } from './consistent-save';
 import type { Master } from './restore-target';
 

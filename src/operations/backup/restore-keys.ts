@@ -3,7 +3,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { KeyBatch } from '../keys/key-batch';
 import { BULK_MS, type Command, readBatches, readingAhead, type Server, sum, tryIn } from '../keys/keyspace';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 import { copyWithProtection, hasProtectedKeys, lostProtection, type Send } from './eviction-protection';
 import type { RestoreTarget } from './restore-target';
 import { READ_KEYS } from './scripts';

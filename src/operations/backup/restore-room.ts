@@ -4,7 +4,7 @@ import { containerRoomProblem, type Memory, roomProblem } from '../../domain/mem
 import type { Text } from '../../domain/text';
 import { hasContainer, masterOf } from '../../domain/topology';
 import { runIn, scanKeys, sum } from '../keys/keyspace';
-import { readMemory } from '../read-memory';
+import { readMemory } from '../nodes/read-memory';
 import type { LoadedServer } from './loaded-server';
 import type { RestorePlan } from './plan-restore';
 import type { Master, RestoreTarget } from './restore-target';

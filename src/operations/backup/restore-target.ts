@@ -6,7 +6,7 @@ import { text } from '../../domain/text';
 import { RESTORE_CLIENT } from '../../domain/traffic/sample-traffic';
 import type { ServerAccess } from '../../monitor/roles';
 import type { Server } from '../keys/keyspace';
-import { ownConnection } from '../node-handle';
+import { ownConnection } from '../nodes/node-handle';
 import type { DataMasters } from './data-masters';
 
 export interface Master extends Server {

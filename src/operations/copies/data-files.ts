@@ -6,7 +6,7 @@ import { isEmptySnapshot, snapshotPosition } from '../../domain/copies/file-cont
 import type { FilePart } from '../../domain/copies/stop-note';
 import type { Startup } from '../../monitor/discovery/startup';
 import { readSnapshotBeginning } from '../decode-snapshot';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 
 /** A snapshot without keys is smaller than this, even with the fields of modules. Bytes. */
 const EMPTY_BYTES = 2048;

@@ -6,7 +6,7 @@ import { namedBySentinels } from '../../domain/take-down/succession';
 import { containerOf, isUp, masterOf, nodeAt, sentinelsMaster, serversBeside } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 
 /** The data nodes of a shard that have containers. */
 export interface ShardNodes {

@@ -9,8 +9,8 @@ import { containerOf, dataNodes, observedRole, serversBeside } from '../../domai
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
-import { isServerTrouble } from '../node-handle';
-import type { Info } from '../node-state';
+import { isServerTrouble } from '../nodes/node-handle';
+import type { Info } from '../nodes/node-state';
 import { appendOnlyParts } from './data-files';
 
 /**

@@ -15,7 +15,7 @@ import type { TakeDownRecord } from '../../domain/take-down/records';
 import { containerOf, isUp, masterOf, nodeAt, serversBeside } from '../../domain/topology';
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import type { Info } from '../node-state';
+import type { Info } from '../nodes/node-state';
 import { hasSyncSnapshot, LOG_LINES } from '../sync-snapshot';
 import { findDataFiles, findSnapshot } from './data-files';
 

@@ -4,8 +4,8 @@ import { firstOnEachMachine } from '../../domain/create/placement';
 import { Failure } from '../../domain/failure';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
-import type { NodeHandle } from '../node-handle';
-import { rest, settleAll } from '../wait';
+import type { NodeHandle } from '../nodes/node-handle';
+import { rest, settleAll } from '../nodes/wait';
 
 type Peer = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
 

@@ -5,8 +5,8 @@ import { text } from '../../domain/text';
 import { NoRoute } from '../../redis/dial';
 import { isLoading, NoReply, NotRedis } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { isData, type NodeHandle } from '../node-handle';
-import { NotYet, waitUntil } from '../wait';
+import { isData, type NodeHandle } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 const LINK_MS = 30_000;
 

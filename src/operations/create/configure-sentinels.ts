@@ -6,8 +6,8 @@ import { masterNameOf, type SentinelSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-import { isData, type NodeHandle } from '../node-handle';
-import { NotYet, waitUntil } from '../wait';
+import { isData, type NodeHandle } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { waitForServer } from './configure-replication';
 
 const ACQUAINTED_MS = 30_000;

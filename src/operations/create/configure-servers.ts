@@ -4,7 +4,7 @@ import type { Log } from '../../domain/log';
 import type { OperationContext } from '../../domain/operation-context';
 import type { Login } from '../../domain/secrets';
 import type { ClusterSpec, Spec } from '../../domain/spec';
-import type { NodeHandle } from '../node-handle';
+import type { NodeHandle } from '../nodes/node-handle';
 import { configureReplication, ServerEnded, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
 import { formCluster, formWithClusterMeet } from './form-cluster';

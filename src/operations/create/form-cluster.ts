@@ -12,9 +12,9 @@ import type { ClusterSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { type NodeHandle, readClusterView } from '../node-handle';
-import { refreshTimeSeriesOn } from '../refresh-time-series';
-import { NotYet, waitUntil } from '../wait';
+import { type NodeHandle, readClusterView } from '../nodes/node-handle';
+import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
 import { SERVER_GID, SERVER_UID } from './inspect-image';
 

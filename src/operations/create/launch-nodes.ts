@@ -23,8 +23,8 @@ import { text } from '../../domain/text';
 import { type Reachable, serverTarget } from '../../monitor/server-target';
 import { NodeConnection } from '../../redis/connection';
 import { preloadClient } from '../../redis/open-client';
-import type { NodeHandle } from '../node-handle';
-import { forEachLimit, settleAll } from '../wait';
+import type { NodeHandle } from '../nodes/node-handle';
+import { forEachLimit, settleAll } from '../nodes/wait';
 import { SERVER_GID, SERVER_UID, type ServerStart } from './inspect-image';
 
 /** The engine sets up networks one at a time, and can create the next few containers meanwhile. */

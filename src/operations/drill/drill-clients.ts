@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ownSlots } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
 
 /** Clients that can write at all reach this number at once. */

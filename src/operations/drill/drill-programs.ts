@@ -26,7 +26,7 @@ import {
 import { mayBeSameProgram } from '../../domain/programs/sampled/mixed-versions';
 import { LEARNING_MS, MAX_OVERDUE_MS } from '../../domain/programs/work/arrival-times';
 import { joinTexts, type Text, text } from '../../domain/text';
-import { rest } from '../wait';
+import { rest } from '../nodes/wait';
 
 /** The recovery itself may close connections, so programs get this long afterwards even without a hold. ms */
 const MIN_RETURN_MS = 4000;

@@ -10,8 +10,8 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { observedRole, topologyStructure } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
-import { explained } from '../node-handle';
-import { applySettings, readSettings } from '../server-settings';
+import { explained } from '../nodes/node-handle';
+import { applySettings, readSettings } from '../settings/server-settings';
 
 type Named = Pick<NodeRef, 'id' | 'name'>;
 

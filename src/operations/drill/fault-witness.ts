@@ -8,8 +8,8 @@ import { observedRole } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import { NoRoute } from '../../redis/dial';
 import { ConnectionLost, ServerError, within } from '../../redis/reply';
-import { explained } from '../node-handle';
-import { rest, settleAll } from '../wait';
+import { explained } from '../nodes/node-handle';
+import { rest, settleAll } from '../nodes/wait';
 import { ClientConnections, NOTICED_MS } from './drill-client';
 import { runScript } from './scripts';
 

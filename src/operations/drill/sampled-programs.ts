@@ -6,7 +6,7 @@ import { wasObserved } from '../../domain/programs/program-impact';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { observedRole } from '../../domain/topology';
 import type { ServerAccess } from '../../monitor/roles';
-import { AWAY_MS, CALM_MS, ProgramObserver } from '../observe-programs';
+import { AWAY_MS, CALM_MS, ProgramObserver } from '../programs/observe-programs';
 import type { DrillObserver } from './drill-programs';
 
 /** The user's programs during a drill, as the nodes list them. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeRef } from '../../domain/failover/failover-plan';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
-import { ownConnection } from '../node-handle';
+import { ownConnection } from '../nodes/node-handle';
 
 type Node = Pick<NodeRef, 'id' | 'name'>;
 

@@ -15,10 +15,10 @@ import { NEVER, type OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
 import { dumpFileOf, hasSaved, idle, saveAgain, tidy, trySaving } from '../backup/consistent-save';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
 import { bringBack } from '../take-down/bring-back';
 import { confirmStarted } from '../verify/node-states';
-import { settleAll } from '../wait';
 import { endScript, runScript, startScript } from './scripts';
 
 /**

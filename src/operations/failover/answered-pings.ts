@@ -1,6 +1,6 @@
 import type { Check } from '../../domain/checks';
 import { text } from '../../domain/text';
-import type { NodeHandle } from '../node-handle';
+import type { NodeHandle } from '../nodes/node-handle';
 import { checkUntil } from '../verify/checks';
 
 /**

@@ -4,9 +4,9 @@ import { errorMessage, Failure, throwIfCancelled } from '../../domain/failure';
 import type { Log } from '../../domain/log';
 import { parseInfo } from '../../domain/parse/info';
 import { text } from '../../domain/text';
-import type { FailoverNode } from '../node-handle';
-import { pauseWrites, type WritePause } from '../pause-writes';
-import { rest } from '../wait';
+import type { FailoverNode } from '../nodes/node-handle';
+import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { rest } from '../nodes/wait';
 
 type Replica = Pick<FailoverNode, 'name' | 'connection'>;
 

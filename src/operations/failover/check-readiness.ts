@@ -27,11 +27,11 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { EngineAccess, NodeControl } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
-import { connectNodes, explained, type FailoverNode } from '../node-handle';
-import { memoryAfterEviction } from '../read-memory';
-import { readSettings } from '../server-settings';
-import { lossOfStrandedKeys } from '../stranded-keys';
-import { settleAll } from '../wait';
+import { connectNodes, explained, type FailoverNode } from '../nodes/node-handle';
+import { memoryAfterEviction } from '../nodes/read-memory';
+import { lossOfStrandedKeys } from '../nodes/stranded-keys';
+import { settleAll } from '../nodes/wait';
+import { readSettings } from '../settings/server-settings';
 import { assertAllSentinels } from './find-sentinels';
 import { skippedWrites } from './skipped-writes';
 

@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { hostOf } from '../../domain/topology';
 import type { ServerAccess, TopologyReader } from '../../monitor/roles';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 
 const HELLO_CHANNEL = '__sentinel__:hello';
 

@@ -11,7 +11,7 @@ import { ServerError } from '../../redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { ShardReader } from '../copies/shard-reader';
 import { countOwnKeys, reading } from '../keys/compare-contents';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 
 /**
  * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of it.

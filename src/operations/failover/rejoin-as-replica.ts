@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import { readStartConfigs } from '../start-config';
+import { readStartConfigs } from '../settings/start-config';
 import type { StepLog } from './switch-roles';
 
 interface Rejoining {

@@ -11,7 +11,7 @@ import { LockLost, type OperationContext } from '../../domain/operation-context'
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
-import { connectNodes, explained, openConnections } from '../node-handle';
+import { connectNodes, explained, openConnections } from '../nodes/node-handle';
 import { checkReadiness, readConsequences } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
 import { rejoinAsReplicas } from './rejoin-as-replica';

@@ -5,8 +5,8 @@ import type { Log } from '../../domain/log';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
-import { explained, type FailoverNode } from '../node-handle';
-import { readStartConfigs, saveSettings } from '../start-config';
+import { explained, type FailoverNode } from '../nodes/node-handle';
+import { readStartConfigs, saveSettings } from '../settings/start-config';
 
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
 export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;

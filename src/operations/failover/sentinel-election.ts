@@ -4,7 +4,7 @@ import type { Log } from '../../domain/log';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
-import type { FailoverNode } from '../node-handle';
+import type { FailoverNode } from '../nodes/node-handle';
 
 /**
  * Sentinels do not reveal their current epoch. They refuse to vote in an epoch that has passed, so later ones are

@@ -3,7 +3,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import { type Text, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
 import { compareReplica } from '../keys/compare-replica';
-import type { FailoverNode } from '../node-handle';
+import type { FailoverNode } from '../nodes/node-handle';
 
 /**
  * The loss if a replica takes over that has rejected commands of its master, as one of another version does. A full

@@ -19,9 +19,9 @@ import { holdsIn, setCommand } from '../../domain/take-down/records';
 import { containerOf, observedRole } from '../../domain/topology';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import { isServerTrouble } from '../node-handle';
-import { presentValue } from '../node-state';
-import { settleAll } from '../wait';
+import { isServerTrouble } from '../nodes/node-handle';
+import { presentValue } from '../nodes/node-state';
+import { settleAll } from '../nodes/wait';
 
 /** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). ms */
 export const NOTICED_MS = 1500;

@@ -14,11 +14,11 @@ import { isUp, observedRole, sentinelsMaster } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import { isServerTrouble } from '../node-handle';
-import { presentValue, provesToHave } from '../node-state';
-import type { Remark } from '../remark';
-import { reportingWait } from '../report-wait';
-import { rest, settleAll } from '../wait';
+import { isServerTrouble } from '../nodes/node-handle';
+import { presentValue, provesToHave } from '../nodes/node-state';
+import type { Remark } from '../nodes/remark';
+import { reportingWait } from '../nodes/report-wait';
+import { rest, settleAll } from '../nodes/wait';
 
 interface ReleaseOptions {
   /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { NodeSnapshot } from '../../domain/snapshot';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
-import { ownConnection } from '../node-handle';
+import { ownConnection } from '../nodes/node-handle';
 import { librariesOf } from './functions';
 import {
   type Command,

@@ -4,8 +4,8 @@ import type { MoveMethod } from '../../domain/migration/migration-progress';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { explained } from '../node-handle';
-import { settleAll } from '../wait';
+import { explained } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
 import type { CountedMove, MigrationNode, MigrationNodes } from './migration-node';
 
 /** A replica that has just connected counts once it has acknowledged, which it does every second. In ms. */

@@ -13,7 +13,7 @@ import type { ServerFacts } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { NodeConnection } from '../../redis/connection';
 import { isLoading, ServerError } from '../../redis/reply';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { HandoverGuard, listJobs } from './handover-guard';
 import { KeysMissing, readRemovals } from './key-ledger';

@@ -3,7 +3,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { assertAcceptWrites } from './accepts-writes';
 import { countMoves, MigrationNodes } from './migration-node';
 import { MigrationRoom } from './migration-room';

@@ -16,7 +16,7 @@ import { type Text, text } from '../../domain/text';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { closeEmptySlots } from './close-slots';
 import { assertOneDatabase, moveKeyByKey, type SlotTransfer } from './key-by-key';

@@ -4,7 +4,7 @@ import { parseClusterNodes } from '../../domain/parse/cluster-nodes';
 import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { countKeys, type MigrationNode, setSlots } from './migration-node';
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */

@@ -8,7 +8,7 @@ import type { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { NoReply } from '../../redis/reply';
 import type { HoldRecords } from '../holds/holds';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { withWritesPaused } from './write-pause';
 

@@ -20,7 +20,7 @@ import {
   lostProtection,
   type Send,
 } from '../backup/eviction-protection';
-import { forEachLimit, settleAll } from '../wait';
+import { forEachLimit, settleAll } from '../nodes/wait';
 import { SlotTakeover } from './close-slots';
 import type { KeyLedger } from './key-ledger';
 import type { KeysInDoubt } from './keys-in-doubt';

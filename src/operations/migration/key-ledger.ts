@@ -6,8 +6,8 @@ import { formatSlots, rangesOf } from '../../domain/slot-ranges';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { explained } from '../node-handle';
-import { settleAll } from '../wait';
+import { explained } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
 import { countKeys, type MigrationNode } from './migration-node';
 
 /** Batches share a reading of this age, in ms. An older one would explain more missing keys than it should. */

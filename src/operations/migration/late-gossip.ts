@@ -4,8 +4,8 @@ import { text } from '../../domain/text';
 import { openClient } from '../../redis/open-client';
 import { isReplyError, ServerError, within } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { explained } from '../node-handle';
-import { NotYet, waitUntil } from '../wait';
+import { explained } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 import type { MigrationNode } from './migration-node';
 
 /** How late a message on the cluster bus may be before the operation gives up, in ms. */

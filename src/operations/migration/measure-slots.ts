@@ -4,7 +4,7 @@ import { keySlotOfBytes } from '../../domain/slots/key-slot';
 import type { NodeConnection } from '../../redis/connection';
 import { type BytesReply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { readMemory } from '../read-memory';
+import { readMemory } from '../nodes/read-memory';
 import { type CountedMove, keysIn, type MigrationNode } from './migration-node';
 
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */

@@ -17,7 +17,7 @@ import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { clusterHoldRecords, type HoldRecords } from '../holds/holds';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { KeyLedger } from './key-ledger';
 import { KeysInDoubt } from './keys-in-doubt';
 import { lostLock, withOpenSlots } from './lost-lock';

@@ -13,7 +13,7 @@ import type { Target } from '../../redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../redis/query-evidence';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 
 /**
  * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time

@@ -16,8 +16,8 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { hasContainer, masterOf } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
-import { memoryAfterEviction, readMemory } from '../read-memory';
-import { settleAll } from '../wait';
+import { memoryAfterEviction, readMemory } from '../nodes/read-memory';
+import { settleAll } from '../nodes/wait';
 import { measureSlots } from './measure-slots';
 import { type CountedMove, keysIn, type MigrationNodes } from './migration-node';
 

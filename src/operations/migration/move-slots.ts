@@ -5,7 +5,7 @@ import type { OperationContext } from '../../domain/operation-context';
 import { countSlots } from '../../domain/slot-ranges';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
-import { searchFaults } from '../search-faults';
+import { searchFaults } from '../nodes/search-faults';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
 import { moveKeyByKey, type SlotTransfer } from './key-by-key';

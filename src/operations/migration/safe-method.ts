@@ -6,7 +6,7 @@ import { text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { indexesOf } from '../backup/module-data';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { writeRefusal } from './accepts-writes';
 import { type CountedMove, MigrationNodes } from './migration-node';
 

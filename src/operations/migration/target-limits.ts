@@ -6,7 +6,7 @@ import { formatSlots, rangesOf } from '../../domain/slot-ranges';
 import { text } from '../../domain/text';
 import { type BytesReply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { readMemory } from '../read-memory';
+import { readMemory } from '../nodes/read-memory';
 import { printableKey } from './migrate-keys';
 import type { MigrationNode } from './migration-node';
 

@@ -1,7 +1,7 @@
 import { Failure } from '../../domain/failure';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import type { MigrationNode } from './migration-node';
 
 /** If this process dies, clients wait for this long at most. In ms. */

@@ -17,8 +17,8 @@ import { ShardReader } from '../copies/shard-reader';
 import { runFailover } from '../failover/run-failover';
 import { recordConsent } from '../holds/consent';
 import { holdReplica, NOTICED_MS } from '../holds/holds';
-import type { Remark } from '../remark';
-import { rest, settleAll } from '../wait';
+import type { Remark } from '../nodes/remark';
+import { rest, settleAll } from '../nodes/wait';
 import { backUpDoubtful } from './safeguards';
 
 /** How long a replica that has just started may take to copy the data, in ms. */

@@ -10,7 +10,7 @@ import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { findShards } from '../copies/find-shards';
 import { ShardReader } from '../copies/shard-reader';
-import { rest, settleAll } from '../wait';
+import { rest, settleAll } from '../nodes/wait';
 
 export interface StartOptions {
   /** It is the second half of a restart. */

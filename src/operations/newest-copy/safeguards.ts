@@ -9,7 +9,7 @@ import { containerOf, isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { backUpNode } from '../backup/create-backup';
 import type { ShardReader } from '../copies/shard-reader';
-import type { Remark } from '../remark';
+import type { Remark } from '../nodes/remark';
 
 /** @throws LossRefused if a backup fails; Failure, Cancelled */
 export async function backUpDoubtful(

@@ -6,7 +6,7 @@ import type { Provisioner } from '../../monitor/roles';
 import { choosePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
 import { secretsFor } from '../create/new-secrets';
-import { removeByLabel } from '../remove-topology';
+import { removeByLabel } from '../removal/remove-topology';
 import { assertCreatorGone, specOfUnused } from './unused-remains';
 
 /** What is asked of a topology that is created again. */

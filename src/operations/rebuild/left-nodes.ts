@@ -9,7 +9,7 @@ import { snapshotField } from '../../domain/rdb/snapshot-fields';
 import { text } from '../../domain/text';
 import { readConfiguration } from '../../monitor/discovery/configuration';
 import { readSnapshotBeginning } from '../decode-snapshot';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 /** A node without a container, as its volume shows it. */
 export interface LeftNode extends NodeVolume {

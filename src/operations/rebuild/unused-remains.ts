@@ -19,7 +19,7 @@ import { text } from '../../domain/text';
 import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { fetchImage } from '../create/inspect-image';
-import { removeByLabel } from '../remove-topology';
+import { removeByLabel } from '../removal/remove-topology';
 import { knownImages } from './choose-image';
 import { type LeftNode, readLeftNode } from './left-nodes';
 

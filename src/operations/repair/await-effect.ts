@@ -8,7 +8,7 @@ import type { Condition } from '../../domain/repair/repair-plan';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf, observedRole } from '../../domain/topology';
-import { rest } from '../wait';
+import { rest } from '../nodes/wait';
 import type { RepairContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */

@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { Diagnostics } from '../../monitor/diagnostics';
 import type { TopologyReader } from '../../monitor/roles';
-import { rest } from '../wait';
+import { rest } from '../nodes/wait';
 
 interface CheckContext {
   readonly monitor: Pick<TopologyReader, 'now' | 'askAll' | 'relist'>;

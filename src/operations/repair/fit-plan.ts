@@ -24,7 +24,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { masterOf } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
-import { type NodeStart, readStartConfigs } from '../start-config';
+import { type NodeStart, readStartConfigs } from '../settings/start-config';
 import { type LinkLogins, readLinkLogins } from './link-logins';
 
 const commandsOf = (step: RepairStep): RedisCommand[] =>

@@ -2,7 +2,7 @@ import { isIdentitySetting, type ServerSettings } from '../../domain/config/serv
 import type { NodeSnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
-import { applySettings } from '../server-settings';
+import { applySettings } from '../settings/server-settings';
 
 /**
  * Gives a restarted server the settings and users that it had only in memory, such as a `masterauth` that an earlier

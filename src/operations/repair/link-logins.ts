@@ -8,9 +8,9 @@ import type { EligibleUser, KnownPassword, LoginFacts } from '../../domain/repai
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
-import { readSettings } from '../server-settings';
-import type { NodeStart } from '../start-config';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
+import { readSettings } from '../settings/server-settings';
+import type { NodeStart } from '../settings/start-config';
 
 /** @param masterName set if the node is a sentinel */
 export type LinkLogins = (node: NodeSnapshot, master: NodeSnapshot, masterName?: string) => LoginFacts;

@@ -13,7 +13,7 @@ import { hasContainer } from '../../domain/topology';
 import { groupBy } from '../../domain/util/group-by';
 import { readStartup } from '../../monitor/discovery/startup';
 import { mountsOf } from '../../monitor/mount-evidence';
-import { settleAll } from '../wait';
+import { settleAll } from '../nodes/wait';
 import { passwordsIn } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */

@@ -20,11 +20,11 @@ import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { SERVER_GID, SERVER_UID } from '../create/inspect-image';
-import type { Remark } from '../remark';
+import type { Remark } from '../nodes/remark';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { waitUntilLoaded } from '../restart/wait-until-loaded';
-import { readSettings } from '../server-settings';
+import { readSettings } from '../settings/server-settings';
 import { takeDown } from '../take-down/take-down';
-import { NotYet, waitUntil } from '../wait';
 import { keepSettings } from './keep-settings';
 import { restoreRole } from './restore-role';
 

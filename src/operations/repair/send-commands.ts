@@ -12,7 +12,7 @@ import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { NoReply, type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { readStartConfigs, saveSettings } from '../start-config';
+import { readStartConfigs, saveSettings } from '../settings/start-config';
 import { stepDown } from './step-down';
 
 /**

@@ -12,12 +12,12 @@ import { type Text, text } from '../../domain/text';
 import { containerOf, findNodeByName } from '../../domain/topology';
 import type { Provisioner } from '../../monitor/roles';
 import { startNodes } from '../lifecycle';
-import { readInfo } from '../node-state';
-import type { Remark } from '../remark';
+import { readInfo } from '../nodes/node-state';
+import type { Remark } from '../nodes/remark';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { putBack } from '../restart/put-back';
 import { waitUntilLoaded } from '../restart/wait-until-loaded';
 import { takeDown } from '../take-down/take-down';
-import { NotYet, waitUntil } from '../wait';
 
 /**
  * Leaves a node whose recreation was interrupted with one container.

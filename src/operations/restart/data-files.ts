@@ -9,7 +9,7 @@ import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { idle, type SavingMaster } from '../backup/consistent-save';
 import { infoOf } from '../keys/keyspace';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { reportedValues } from './node-config';
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */

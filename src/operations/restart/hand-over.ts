@@ -17,8 +17,8 @@ import { runFailover } from '../failover/run-failover';
 import { saveConfigurations } from '../failover/save-roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
 import { makeMaster, redirect, StepLog } from '../failover/switch-roles';
-import { connectNodes, nodeHandles } from '../node-handle';
-import { NotYet, waitUntil } from '../wait';
+import { connectNodes, nodeHandles } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { serverFile } from './node-config';
 import { SETTLED_MS, staysAway } from './settled-topology';
 

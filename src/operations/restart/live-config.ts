@@ -8,7 +8,7 @@ import { containerOf } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { loadedModules } from '../backup/modules';
 import { runningImage } from '../running-image';
-import { applySettings, readSettings } from '../server-settings';
+import { applySettings, readSettings } from '../settings/server-settings';
 import { LOADED_MS } from '../temporary-server';
 import { changedConfig, type NodeConfig, readConfig } from './node-config';
 import { OVERRIDDEN, withTrialServer } from './trial-server';

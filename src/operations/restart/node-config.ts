@@ -20,7 +20,7 @@ import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
 import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
-import { explained } from '../node-handle';
+import { explained } from '../nodes/node-handle';
 import { runningImage } from '../running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */

@@ -7,7 +7,7 @@ import { topologyStructure } from '../../domain/topology';
 import type { Provisioner } from '../../monitor/roles';
 import { releaseAfterFailure, releaseHolds } from '../holds/release-holds';
 import { compareReplica } from '../keys/compare-replica';
-import { nodeHandles } from '../node-handle';
+import { nodeHandles } from '../nodes/node-handle';
 import { removeUnkeptSnapshots } from '../sync-snapshot';
 import { handOver } from './hand-over';
 import { predecessorOf } from './predecessor';

@@ -16,7 +16,7 @@ import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
 import { serverStartOf } from '../create/inspect-image';
 import { failsOverByItself, holdReplica } from '../holds/holds';
-import { roleOf } from '../node-handle';
+import { roleOf } from '../nodes/node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
 import { imageIdOf, runningImage } from '../running-image';
 import { DataNotLoaded } from '../take-down/confirm-data';

@@ -21,7 +21,7 @@ import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { createBackup, deleteBackup } from '../backup/create-backup';
 import { releaseHolds } from '../holds/release-holds';
 import { startNodes } from '../lifecycle';
-import { explained, nodeHandles } from '../node-handle';
+import { explained, nodeHandles } from '../nodes/node-handle';
 import { DataNotLoaded } from '../take-down/confirm-data';
 import { checkTopology } from '../verify/verify-topology';
 import { carryOver, planCarries } from './carry-settings';

@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { userAction } from '../../domain/user-actions';
 import type { TopologyReader } from '../../monitor/roles';
-import { NotYet, waitUntil } from '../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 /** How long nodes may take to find each other while none of them transfers or loads data. ms */
 export const SETTLED_MS = 60_000;

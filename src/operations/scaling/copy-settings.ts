@@ -7,10 +7,10 @@ import { ServerError } from '../../redis/reply';
 import { indexesOf } from '../backup/module-data';
 import { monitorCommands } from '../create/configure-sentinels';
 import { infoOf } from '../keys/keyspace';
-import type { NodeHandle } from '../node-handle';
-import { savedMonitorOptions } from '../sentinel-settings';
-import { applySettings, readSettings } from '../server-settings';
-import { settleAll } from '../wait';
+import type { NodeHandle } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
+import { savedMonitorOptions } from '../settings/sentinel-settings';
+import { applySettings, readSettings } from '../settings/server-settings';
 
 /**
  * Gives a new node the settings and ACL users that a running one has now, and saves them.

@@ -10,9 +10,9 @@ import type { SentinelView } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { introduce, monitorCommands } from '../create/configure-sentinels';
-import { type NodeHandle, type RemovedNode, readClusterView } from '../node-handle';
-import { savedMonitorOptions } from '../sentinel-settings';
-import { NotYet, waitUntil } from '../wait';
+import { type NodeHandle, type RemovedNode, readClusterView } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
+import { savedMonitorOptions } from '../settings/sentinel-settings';
 import { replicasOf } from './join-nodes';
 
 const FORGET_MS = 20_000;

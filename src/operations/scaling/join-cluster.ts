@@ -6,8 +6,8 @@ import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
 import { linkUp } from '../create/configure-replication';
 import { agreement } from '../create/form-cluster';
-import { type NodeHandle, readClusterView } from '../node-handle';
-import { NotYet, waitUntil } from '../wait';
+import { type NodeHandle, readClusterView } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 const MEET_MS = 60_000;
 

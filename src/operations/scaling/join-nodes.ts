@@ -13,10 +13,10 @@ import type { NodeControl } from '../../monitor/roles';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';
-import { isData, type NodeHandle, remainingNodes, singleMaster } from '../node-handle';
+import { isData, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeUnkeptSnapshots } from '../sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
-import { NotYet, settleAll, waitUntil } from '../wait';
 import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
 import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';
 

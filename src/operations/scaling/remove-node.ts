@@ -32,10 +32,10 @@ import {
   readClusterView,
   remainingNodes,
   singleMaster,
-} from '../node-handle';
+} from '../nodes/node-handle';
+import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { copyCaKey } from '../tls/topology-certificates';
 import { checkTopology } from '../verify/verify-topology';
-import { forEachLimit, NotYet, waitUntil } from '../wait';
 import { forgetInCluster, forgetInSentinels } from './forget-nodes';
 import { COPY_DATA_MS, replicate } from './join-cluster';
 import { setQuorum } from './join-nodes';

@@ -7,10 +7,10 @@ import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
-import { isServerTrouble } from '../node-handle';
-import { persistenceOf } from '../persistence';
-import { lossOfStrandedKeys } from '../stranded-keys';
-import { settleAll } from '../wait';
+import { isServerTrouble } from '../nodes/node-handle';
+import { persistenceOf } from '../nodes/persistence';
+import { lossOfStrandedKeys } from '../nodes/stranded-keys';
+import { settleAll } from '../nodes/wait';
 import { QuietServer } from './quiet-server';
 
 /** A node as it replied a moment ago. */

@@ -15,10 +15,10 @@ import { holdAtStart, holdReplica, postponeFailover } from '../holds/holds';
 import { awaitReconnection, releaseHolds } from '../holds/release-holds';
 import { planSafeStarts, type ShardPlan, type StartOptions } from '../newest-copy/plan-starts';
 import { backUpDoubtful } from '../newest-copy/safeguards';
-import { explained, isServerTrouble } from '../node-handle';
-import type { Remark } from '../remark';
-import { reportingWait } from '../report-wait';
-import { rest, settleAll } from '../wait';
+import { explained, isServerTrouble } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { reportingWait } from '../nodes/report-wait';
+import { rest, settleAll } from '../nodes/wait';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type AfterStart, afterFailover, follow, handBack, takeOver } from './roles-at-start';
 

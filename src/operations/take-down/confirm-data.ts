@@ -7,10 +7,10 @@ import { type Text, text } from '../../domain/text';
 import { findNodeByName, observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
-import { isServerTrouble } from '../node-handle';
-import { type Info, readInfo } from '../node-state';
+import { isServerTrouble } from '../nodes/node-handle';
+import { type Info, readInfo } from '../nodes/node-state';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { LOADED_MS } from '../temporary-server';
-import { NotYet, waitUntil } from '../wait';
 
 /** A master just before it stopped. */
 export interface LastState {

@@ -8,7 +8,7 @@ import { observedRole } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { finishMigration } from '../migration/close-migration';
 import { Migrations } from '../migration/running-migrations';
-import type { Remark } from '../remark';
+import type { Remark } from '../nodes/remark';
 
 /**
  * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so

@@ -27,8 +27,8 @@ import { userAction } from '../../domain/user-actions';
 import type { NodeControl } from '../../monitor/roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
 import { StepLog } from '../failover/switch-roles';
-import { connectNodes, isServerTrouble } from '../node-handle';
-import { NotYet, settleAll, waitUntil } from '../wait';
+import { connectNodes, isServerTrouble } from '../nodes/node-handle';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /** A DNS lookup that hangs ends within this time. In ms. */
 const ANSWERS_MS = 30_000;

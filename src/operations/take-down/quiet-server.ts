@@ -9,11 +9,11 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import type { ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-import { ownConnection } from '../node-handle';
-import type { Info } from '../node-state';
-import { pauseWrites, type WritePause } from '../pause-writes';
+import { ownConnection } from '../nodes/node-handle';
+import type { Info } from '../nodes/node-state';
+import { pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { compactAppendOnlyFile } from '../restart/data-files';
-import { readSettings } from '../server-settings';
+import { readSettings } from '../settings/server-settings';
 
 /** The server writes its whole data set while clients wait. In ms. */
 const SAVED_MS = 120_000;

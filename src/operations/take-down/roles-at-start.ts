@@ -23,10 +23,10 @@ import { promote } from '../failover/promote';
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { runFailover } from '../failover/run-failover';
 import { StepLog } from '../failover/switch-roles';
-import { isServerTrouble } from '../node-handle';
-import { readInfo } from '../node-state';
-import { readSettings } from '../server-settings';
-import { NotYet, waitUntil } from '../wait';
+import { isServerTrouble } from '../nodes/node-handle';
+import { readInfo } from '../nodes/node-state';
+import { NotYet, waitUntil } from '../nodes/wait';
+import { readSettings } from '../settings/server-settings';
 
 /** What to send to a node as soon as it has loaded its data. */
 export type AfterStart = readonly [nodeId: string, act: () => Promise<unknown>];

@@ -1,7 +1,7 @@
 import { maskValue } from '../../domain/mask';
 import { parseInfo } from '../../domain/parse/info';
 import { type Reply, ServerError } from '../../redis/reply';
-import { isData, type NodeHandle } from '../node-handle';
+import { isData, type NodeHandle } from '../nodes/node-handle';
 
 /** How a server is set up: all that should be the same for every run. */
 export interface NodeSetup {

@@ -5,9 +5,9 @@ import { parseInfo } from '../../domain/parse/info';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
-import { isData, type NodeHandle } from '../node-handle';
+import { isData, type NodeHandle } from '../nodes/node-handle';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkRunning, checkTopology } from '../verify/verify-topology';
-import { NotYet, settleAll, waitUntil } from '../wait';
 import { listOf, type NodeSetup, readSetup, runAll } from './read-setup';
 
 /** A topology that needs longer is replaced sooner than it is repaired. ms */

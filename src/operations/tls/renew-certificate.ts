@@ -9,8 +9,8 @@ import { text } from '../../domain/text';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { openClient } from '../../redis/open-client';
 import { restartNodes } from '../lifecycle';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { sendCommands } from '../repair/send-commands';
-import { NotYet, waitUntil } from '../wait';
 import { issueCertificate } from './topology-certificates';
 
 /**

@@ -11,7 +11,7 @@ import {
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
 import type { RestoreTarget } from '../backup/restore-target';
-import { rest } from '../wait';
+import { rest } from '../nodes/wait';
 import type { KeyRouter } from './key-router';
 
 /** A sender notices within a second that it should stop, unless its process stands still. ms */

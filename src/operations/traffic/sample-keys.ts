@@ -7,7 +7,7 @@ import { SAMPLE_CLIENT, SENDER_KEY, STOPPED } from '../../domain/traffic/sample-
 import { userAction } from '../../domain/user-actions';
 import type { ServerAccess } from '../../monitor/roles';
 import type { Reply } from '../../redis/reply';
-import { readMemory } from '../read-memory';
+import { readMemory } from '../nodes/read-memory';
 import { KeyRouter, nodeError } from './key-router';
 import { refuseDuringRestore } from './restore-exclusion';
 

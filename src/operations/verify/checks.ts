@@ -10,7 +10,7 @@ import { keyInSlots } from '../../domain/slots/key-slot';
 import type { ClusterPeer, ClusterView } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
-import { addressForPeers, isAt, type NodeHandle, viewIn } from '../node-handle';
+import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
 import { Transcript } from './transcript';
 
 /** The result of a check: its evidence, and whether it passed. */

@@ -11,10 +11,10 @@ import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/role
 import { isLoading, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';
 import { serverVersionOf } from '../create/inspect-image';
-import type { Remark } from '../remark';
-import { reportingWait } from '../report-wait';
+import type { Remark } from '../nodes/remark';
+import { reportingWait } from '../nodes/report-wait';
+import { forEachLimit, NotYet, rest, waitUntil } from '../nodes/wait';
 import { runningImage } from '../running-image';
-import { forEachLimit, NotYet, rest, waitUntil } from '../wait';
 
 /**
  * Reads back the result of an action on nodes. That an engine accepted a request says little: it reports a container as

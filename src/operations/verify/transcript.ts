@@ -1,6 +1,6 @@
 import type { Exchange } from '../../domain/checks';
 import { type Reply, ServerError } from '../../redis/reply';
-import type { NodeHandle } from '../node-handle';
+import type { NodeHandle } from '../nodes/node-handle';
 
 /** Sends the commands of a check and keeps the replies, so that a report can quote what the verdict rests on. */
 export class Transcript {

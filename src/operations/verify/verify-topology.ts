@@ -6,8 +6,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import type { Shape } from '../../domain/spec';
 import { render, text } from '../../domain/text';
 import type { ServerAccess } from '../../monitor/roles';
-import { isData, type NodeHandle, nodeHandles } from '../node-handle';
-import { searchFaults } from '../search-faults';
+import { isData, type NodeHandle, nodeHandles } from '../nodes/node-handle';
+import { searchFaults } from '../nodes/search-faults';
 import { checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */

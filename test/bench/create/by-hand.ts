@@ -8,7 +8,7 @@ import { listAllContainers } from '../../../src/docker/containers/containers';
 import type { Engine } from '../../../src/docker/engine';
 import { assertChecks } from '../../../src/domain/checks';
 import type { Shape } from '../../../src/domain/spec';
-import type { NodeHandle } from '../../../src/operations/node-handle';
+import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
 import { checkTopology } from '../../../src/operations/verify/verify-topology';
 import { NodeConnection } from '../../../src/redis/connection';
 

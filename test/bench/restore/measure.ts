@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { exportBackup } from '../../../src/app/backup/backup';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';

@@ -7,7 +7,7 @@ import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import * as comparison from '../../../src/operations/keys/compare-replica';
 import { compareReplica } from '../../../src/operations/keys/compare-replica';
-import { ownConnection } from '../../../src/operations/node-handle';
+import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import { BackedOut } from '../../../src/operations/restart/restart-all';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { backupsOf, isMaster, versions } from '../../fixtures/checked-data';

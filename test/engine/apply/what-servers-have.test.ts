@@ -6,7 +6,7 @@ import { specToRepeat } from '../../../src/domain/export/current-spec';
 import { render, type Text } from '../../../src/domain/text';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { stopNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
 import { isMaster, versions } from '../../fixtures/checked-data';
 import { pollTopology, work } from '../../fixtures/fixture';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { compareValues } from '../../../src/operations/backup/compare-keys';
 import { digestsOf, isSameDigest } from '../../../src/operations/keys/key-digests';
 import { type Command, infoOf, runIn, type Server } from '../../../src/operations/keys/keyspace';
-import { ownConnection } from '../../../src/operations/node-handle';
+import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import type { NodeConnection } from '../../../src/redis/connection';
 import { Fixture, node } from '../../fixtures/fixture';
 

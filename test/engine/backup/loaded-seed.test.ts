@@ -13,7 +13,7 @@ import type { Shape, Spec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { pollTopology, work } from '../../fixtures/fixture';
 import { dataSet } from '../../fixtures/generated-data/data-set';

@@ -3,9 +3,9 @@ import { afterAll, expect, test } from 'vitest';
 import { totalKeys } from '../../../src/domain/backup/backup';
 import { announcedFor } from '../../../src/domain/connection-code/connection-info';
 import { Cancelled } from '../../../src/domain/failure';
-import { announceFor } from '../../../src/operations/announce-endpoints';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreAnew, restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

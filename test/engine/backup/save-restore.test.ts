@@ -9,7 +9,7 @@ import { observedRole } from '../../../src/domain/topology';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreAnew, restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { heldContainers, savedVolumes } from '../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../fixtures/fixture';

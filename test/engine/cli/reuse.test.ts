@@ -8,7 +8,7 @@ import { startTopology } from '../../../src/cli/library';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
 import { readOffers, writeOffer } from '../../../src/docker/records/reuse-offers';
 import { removeVolume } from '../../../src/docker/volumes/volumes';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 

@@ -14,7 +14,7 @@ import { existing } from '../../../src/domain/failure';
 import type { TemporaryState, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render, type Text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Typist } from '../console/typist';

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { connectionInfo, PASSWORD_VARIABLE } from '../../../src/domain/connection-code/connection-info';
 import type { Shape } from '../../../src/domain/spec';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { clientFixture } from './client-fixture';

@@ -4,7 +4,7 @@ import { ioredisCode } from '../../../src/domain/connection-code/ioredis';
 import { nodeRedisCode } from '../../../src/domain/connection-code/node-redis';
 import { redisCliCode } from '../../../src/domain/connection-code/redis-cli';
 import { redisPyCode } from '../../../src/domain/connection-code/redis-py';
-import { announceFor } from '../../../src/operations/announce-endpoints';
+import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
 import { PYTHON, runProgram } from '../../fixtures/client-programs';
 import { work } from '../../fixtures/fixture';
 import type { ClientFixture } from './client-fixture';

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { announcedFor } from '../../../src/domain/connection-code/connection-info';
 import { observedRole } from '../../../src/domain/topology';
-import { announceFor } from '../../../src/operations/announce-endpoints';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { PYTHON, runProgram } from '../../fixtures/client-programs';
 import { work } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';

@@ -6,7 +6,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../fixtures/fixture';
 import { CLUSTER_TUTORIAL, HANDOUT } from '../../lab/handout';
 import { nextPorts } from '../../lab/port-blocks';

@@ -8,7 +8,7 @@ import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 

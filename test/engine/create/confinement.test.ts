@@ -4,7 +4,7 @@ import { inspectContainer } from '../../../src/docker/containers/containers';
 import { exec } from '../../../src/docker/exec/exec';
 import { topologyHealth } from '../../../src/domain/health/topology-health';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';

@@ -4,7 +4,7 @@ import { topologyHealth } from '../../../src/domain/health/topology-health';
 import { countSlots } from '../../../src/domain/slot-ranges';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole, ownSlots, topologyStructure } from '../../../src/domain/topology';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onEveryServer } from '../../fixtures/variants';

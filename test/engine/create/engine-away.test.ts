@@ -6,7 +6,7 @@ import { listBackups } from '../../../src/docker/volumes/volumes';
 import { Failure } from '../../../src/domain/failure';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { createTopology } from '../../../src/operations/create/create-topology';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { EngineRelay } from '../../fixtures/engine-relay';
 import { Fixture, work } from '../../fixtures/fixture';

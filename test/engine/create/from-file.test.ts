@@ -9,7 +9,7 @@ import { topologyFile } from '../../../src/domain/topology-file/topology-file';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { ofName } from '../../../src/monitor/known-topologies';
 import { Timelines } from '../../../src/monitor/timelines';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import type { CommandContext } from '../../../src/ui/command-context';
 import { performTask } from '../../../src/ui/commands/topology-files';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -6,7 +6,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishTopology } from '../../../src/operations/create/bring-up';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -4,7 +4,7 @@ import { afterAll, expect } from 'vitest';
 import { exec } from '../../../src/docker/exec/exec';
 import { containerOf } from '../../../src/domain/topology';
 import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { derivedImage, removeImage } from './derived-image';

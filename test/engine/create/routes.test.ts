@@ -7,7 +7,7 @@ import type { Engine } from '../../../src/docker/engine';
 import { errorMessage } from '../../../src/domain/failure';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { serverTarget } from '../../../src/monitor/server-target';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { NodeConnection } from '../../../src/redis/connection';
 import { ROUTE_NAMES, type RouteName, type Target } from '../../../src/redis/dial';
 import { queryNode } from '../../../src/redis/query-node';

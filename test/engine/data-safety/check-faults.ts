@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import type { Spec } from '../../../src/domain/spec';
 import { containerOf } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { deleteBackupsOf, putBack } from '../../fixtures/backups';
 import { EngineRelay } from '../../fixtures/engine-relay';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';

@@ -18,8 +18,8 @@ import {
   stopNodes,
   unpauseNodes,
 } from '../../../src/operations/lifecycle';
-import { ownConnection } from '../../../src/operations/node-handle';
-import type { Remark } from '../../../src/operations/remark';
+import { ownConnection } from '../../../src/operations/nodes/node-handle';
+import type { Remark } from '../../../src/operations/nodes/remark';
 import { DataNotLoaded } from '../../../src/operations/take-down/confirm-data';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { node, quickFailover, work } from '../../fixtures/fixture';

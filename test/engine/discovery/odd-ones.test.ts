@@ -5,7 +5,7 @@ import { enterPassword } from '../../../src/app/discovery/enter-password';
 import { Failure } from '../../../src/domain/failure';
 import { nodeHealth } from '../../../src/domain/health/node-health';
 import { render } from '../../../src/domain/text';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { busyboxImage } from '../../lab/images';

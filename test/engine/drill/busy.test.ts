@@ -5,7 +5,7 @@ import { OWN_CLIENT_NAME } from '../../../src/domain/parse/client-list';
 import { render } from '../../../src/domain/text';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { endScript, startScript } from '../../../src/operations/drill/scripts';
-import { ownConnection } from '../../../src/operations/node-handle';
+import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';

@@ -10,7 +10,7 @@ import { openTunnel } from '../../../src/docker/exec/exec';
 import { Failure } from '../../../src/domain/failure';
 import { containerOf } from '../../../src/domain/topology';
 import { startNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { copyImage } from '../../lab/engines/docker-at';
 import { Podman } from '../../lab/engines/podman';

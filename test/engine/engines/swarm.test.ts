@@ -27,7 +27,7 @@ import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { PartlyRemoved, removeTopology } from '../../../src/operations/remove-topology';
+import { PartlyRemoved, removeTopology } from '../../../src/operations/removal/remove-topology';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -13,7 +13,7 @@ import { render, type Text } from '../../../src/domain/text';
 import { keysOf, observedRole, selfPeer } from '../../../src/domain/topology';
 import { transcriptOf } from '../../../src/monitor/transcript';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../fixtures/fixture';
 import { nextPorts } from '../../lab/port-blocks';
 import { expectEvidence, inChinese } from '../../lab/report-evidence';

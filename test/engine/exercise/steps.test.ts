@@ -15,7 +15,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { masterOf, observedRole, ownSlots } from '../../../src/domain/topology';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

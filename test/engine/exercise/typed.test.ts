@@ -11,7 +11,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf, selfPeer } from '../../../src/domain/topology';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { nextPorts } from '../../lab/port-blocks';

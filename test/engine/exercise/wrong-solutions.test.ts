@@ -19,7 +19,7 @@ import { render } from '../../../src/domain/text';
 import { selfPeer, sentinelsMaster, votingMasters } from '../../../src/domain/topology';
 import { writeExercise } from '../../../src/monitor/exercise-volumes';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';

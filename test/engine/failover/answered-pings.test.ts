@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { pauseContainer, unpauseContainer } from '../../../src/docker/containers/containers';
 import { NEVER } from '../../../src/domain/operation-context';
 import { provePingsAnswered } from '../../../src/operations/failover/answered-pings';
-import { nodeHandles } from '../../../src/operations/node-handle';
+import { nodeHandles } from '../../../src/operations/nodes/node-handle';
 import type { NodeConnection } from '../../../src/redis/connection';
 import { Fixture } from '../../fixtures/fixture';
 

@@ -11,7 +11,7 @@ import { containerOf, observedRole, topologyStructure } from '../../../src/domai
 import { promote } from '../../../src/operations/failover/promote';
 import { execute, runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
 import { Watch } from '../../fixtures/findings-watch';

@@ -6,7 +6,7 @@ import { render } from '../../../src/domain/text';
 import { ownSlots } from '../../../src/domain/topology';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { NodeConnection } from '../../../src/redis/connection';
 import { SteadyClient } from '../../bench/reshard/steady-client';
 import { Fixture, node, work } from '../../fixtures/fixture';

@@ -3,7 +3,7 @@ import { Failure } from '../../../src/domain/failure';
 import { render } from '../../../src/domain/text';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { fill, tags } from '../../fixtures/slot-data';
 import { firstSlots, harm, master, moveOf, plant, UNHARMED } from '../../fixtures/slot-moves';

@@ -3,7 +3,7 @@ import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import { estimateMigration } from '../../../src/operations/migration/estimate';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { SteadyClient } from '../../bench/reshard/steady-client';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -8,7 +8,7 @@ import { render } from '../../../src/domain/text';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { readMemory } from '../../../src/operations/read-memory';
+import { readMemory } from '../../../src/operations/nodes/read-memory';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { Fixture, work } from '../../fixtures/fixture';
 import { tags } from '../../fixtures/slot-data';

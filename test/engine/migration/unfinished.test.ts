@@ -10,7 +10,7 @@ import { killNodes, startNodes } from '../../../src/operations/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
 import { fill } from '../../fixtures/slot-data';

@@ -9,7 +9,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { runProgram } from '../../fixtures/client-programs';
 import { docker } from '../../fixtures/docker-command';

@@ -12,7 +12,7 @@ import { connectedPrograms, ProgramList } from '../../../src/monitor/connected-p
 import { Timelines } from '../../../src/monitor/timelines';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { ProgramObserver } from '../../../src/operations/observe-programs';
+import { ProgramObserver } from '../../../src/operations/programs/observe-programs';
 import { ensureStockClients } from '../../fixtures/client-programs';
 import { cli } from '../../fixtures/command-line';
 import { quickFailover, work } from '../../fixtures/fixture';

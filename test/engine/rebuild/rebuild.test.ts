@@ -19,7 +19,7 @@ import { keysOf, observedRole } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, stopNodes } from '../../../src/operations/lifecycle';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { describeRows, forRelease, testRows } from '../../fixtures/variants';

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { masterOf, observedRole, selfPeer } from '../../../src/domain/topology';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { askStrandedKeys } from '../../../src/redis/query-stranded-keys';
 import { cli, succeed } from '../../fixtures/command-line';
 import { fillSlot } from '../../fixtures/fill-slot';

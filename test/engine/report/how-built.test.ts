@@ -13,7 +13,7 @@ import { render } from '../../../src/domain/text';
 import { findNodeByName, masterOf, ownSlots } from '../../../src/domain/topology';
 import { waitReady } from '../../../src/operations/create/bring-up';
 import { createTopology } from '../../../src/operations/create/create-topology';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 

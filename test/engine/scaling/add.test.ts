@@ -4,7 +4,7 @@ import { topologyHealth } from '../../../src/domain/health/topology-health';
 import { type AdditionRequest, additionObstacle } from '../../../src/domain/scaling/plan-addition';
 import { render } from '../../../src/domain/text';
 import { masterOf, observedRole, ownSlots, selfPeer, topologyStructure } from '../../../src/domain/topology';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';

@@ -13,7 +13,7 @@ import { containerOf, observedRole } from '../../../src/domain/topology';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { killNodes } from '../../../src/operations/lifecycle';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import {
   addNodes,
   finishAddition,

@@ -7,7 +7,7 @@ import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { fillSlot } from '../../fixtures/fill-slot';

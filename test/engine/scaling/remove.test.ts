@@ -10,7 +10,7 @@ import { containerOf, observedRole, topologyStructure } from '../../../src/domai
 import { killNodes } from '../../../src/operations/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';

@@ -14,7 +14,7 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { PageFeed } from '../../../src/ui/panel/page-feed';
 import { Fixture, node, work } from '../../fixtures/fixture';

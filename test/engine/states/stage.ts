@@ -10,7 +10,7 @@ import { existing } from '../../../src/domain/failure';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { ofName } from '../../../src/monitor/known-topologies';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { Fixture, pollTopology } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';

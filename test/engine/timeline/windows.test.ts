@@ -10,7 +10,7 @@ import { render, type Text, text } from '../../../src/domain/text';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
 import { killNodes } from '../../../src/operations/lifecycle';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { EngineRelay } from '../../fixtures/engine-relay';
 import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';
 

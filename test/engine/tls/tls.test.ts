@@ -9,7 +9,7 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/remove-topology';
+import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { removeNode } from '../../../src/operations/scaling/remove-node';
 import { newAuthority } from '../../../src/operations/tls/authority';

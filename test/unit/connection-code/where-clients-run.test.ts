@@ -6,7 +6,7 @@ import { summary } from '../../../src/domain/create/spec-summary';
 import { parseServerVersion } from '../../../src/domain/images/server-version';
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
-import { announceCommands } from '../../../src/operations/announce-endpoints';
+import { announceCommands } from '../../../src/operations/nodes/announce-endpoints';
 import { optionRows } from '../../../src/ui/wizard/options';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listAllContainers } from '../../../src/docker/containers/containers';
 import type { Engine } from '../../../src/docker/engine';
 import { GET, Machine } from '../../../src/docker/swarm/swarm-machines';
-import { removeByLabel } from '../../../src/operations/remove-topology';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { reachedAt } from '../../../src/operations/tls/authority';
 import { FakeSwarm } from './fake-swarm';
 

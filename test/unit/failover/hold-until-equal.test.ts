@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Cancelled, Failure } from '../../../src/domain/failure';
 import { silentLog } from '../../../src/domain/log';
 import { pauseUntilSynced } from '../../../src/operations/failover/catch-up';
-import type { FailoverNode } from '../../../src/operations/node-handle';
+import type { FailoverNode } from '../../../src/operations/nodes/node-handle';
 import type { NodeConnection } from '../../../src/redis/connection';
 import type { Reply } from '../../../src/redis/reply';
 

@@ -3,8 +3,8 @@ import { silentLog } from '../../../src/domain/log';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import type { ServerAccess } from '../../../src/monitor/roles';
-import { refreshTimeSeries } from '../../../src/operations/refresh-time-series';
-import { searchFaults } from '../../../src/operations/search-faults';
+import { refreshTimeSeries } from '../../../src/operations/nodes/refresh-time-series';
+import { searchFaults } from '../../../src/operations/nodes/search-faults';
 import { ServerError } from '../../../src/redis/reply';
 import { changed, cluster, stopped } from '../../fixtures/offline/broken';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readConfiguration } from '../../../src/monitor/discovery/configuration';
-import { afterRestart } from '../../../src/operations/persistence';
+import { afterRestart } from '../../../src/operations/nodes/persistence';
 
 test.each([
   ['', 'rdb'],

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NEVER } from '../../../src/domain/operation-context';
 import { render, type Text, text } from '../../../src/domain/text';
-import { NotYet, waitUntil } from '../../../src/operations/wait';
+import { NotYet, waitUntil } from '../../../src/operations/nodes/wait';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
 afterEach(() => void vi.useRealTimers());

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import { text } from '../../../src/domain/text';
-import { NotYet, waitUntil } from '../../../src/operations/wait';
+import { NotYet, waitUntil } from '../../../src/operations/nodes/wait';
 
 test('a wait that is canceled ends at once, not with the next look', async () => {
   const abort = new AbortController();

@@ -4,7 +4,7 @@ import { LABEL } from '../../../src/docker/labels';
 import { offersIn } from '../../../src/docker/records/reuse-offers';
 import { errorMessage } from '../../../src/domain/failure';
 import { NEVER } from '../../../src/domain/operation-context';
-import type { NodeHandle } from '../../../src/operations/node-handle';
+import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
 import { withoutSecrets } from '../../../src/operations/temporary/read-setup';
 import { assertRunning, assertUnused } from '../../../src/operations/temporary/reset-topology';
 import { changed, replication, stopped } from '../../fixtures/offline/broken';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../src/domain/text';
-import type { NodeHandle } from '../../../src/operations/node-handle';
+import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
 import { missingIndexes } from '../../../src/operations/scaling/copy-settings';
 
 /** A server without settings or users. Only the official images of Redis 8 have FT._LIST. */

@@ -1,12 +1,12 @@
-import { HOST_NAME } from '../domain/addresses/addresses';
-import { announcedFor, type ClientLocation } from '../domain/connection-code/connection-info';
-import { errorMessage, Failure } from '../domain/failure';
-import type { OperationContext } from '../domain/operation-context';
-import type { TopologySnapshot } from '../domain/snapshot';
-import { text } from '../domain/text';
-import { userAction } from '../domain/user-actions';
-import type { ServerAccess } from '../monitor/roles';
-import { ServerError } from '../redis/reply';
+import { HOST_NAME } from '../../domain/addresses/addresses';
+import { announcedFor, type ClientLocation } from '../../domain/connection-code/connection-info';
+import { errorMessage, Failure } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { text } from '../../domain/text';
+import { userAction } from '../../domain/user-actions';
+import type { ServerAccess } from '../../monitor/roles';
+import { ServerError } from '../../redis/reply';
 import { type NodeHandle, nodeHandles } from './node-handle';
 import { NotYet, waitUntil } from './wait';
 

@@ -5,12 +5,12 @@ import {
   holdCommands,
   RELEASE,
   refuseCommands,
-} from '../domain/failover/failover-plan';
-import { errorMessage, Failure } from '../domain/failure';
-import type { Log } from '../domain/log';
-import { parseInfo } from '../domain/parse/info';
-import { text } from '../domain/text';
-import { ServerError } from '../redis/reply';
+} from '../../domain/failover/failover-plan';
+import { errorMessage, Failure } from '../../domain/failure';
+import type { Log } from '../../domain/log';
+import { parseInfo } from '../../domain/parse/info';
+import { text } from '../../domain/text';
+import { ServerError } from '../../redis/reply';
 import type { FailoverNode } from './node-handle';
 
 /** Resuming writes must not fail, so it is tried this often, at this interval. */

@@ -1,19 +1,19 @@
 import { posix } from 'node:path';
-import { inspectContainer } from '../docker/containers/containers';
-import { editFile } from '../docker/containers/start-server';
-import type { Engine } from '../docker/engine';
-import { readPlainFile } from '../docker/files/files';
-import { type SettingChange, withSetting } from '../domain/config/edit';
-import { type SaveObstacle, type StartConfig, saveObstacle } from '../domain/config/saving';
-import { Failure } from '../domain/failure';
-import { isBelow } from '../domain/observed/evidence';
-import { parseInfo } from '../domain/parse/info';
-import type { ContainerNode, TopologySnapshot } from '../domain/snapshot';
-import { OFFICIAL_ENTRY_POINT } from '../domain/startup/images';
-import { hasContainer, observedRole } from '../domain/topology';
-import { readStartup } from '../monitor/discovery/startup';
-import type { EngineAccess, NodeControl, ServerAccess } from '../monitor/roles';
-import { settleAll } from './wait';
+import { inspectContainer } from '../../docker/containers/containers';
+import { editFile } from '../../docker/containers/start-server';
+import type { Engine } from '../../docker/engine';
+import { readPlainFile } from '../../docker/files/files';
+import { type SettingChange, withSetting } from '../../domain/config/edit';
+import { type SaveObstacle, type StartConfig, saveObstacle } from '../../domain/config/saving';
+import { Failure } from '../../domain/failure';
+import { isBelow } from '../../domain/observed/evidence';
+import { parseInfo } from '../../domain/parse/info';
+import type { ContainerNode, TopologySnapshot } from '../../domain/snapshot';
+import { OFFICIAL_ENTRY_POINT } from '../../domain/startup/images';
+import { hasContainer, observedRole } from '../../domain/topology';
+import { readStartup } from '../../monitor/discovery/startup';
+import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/roles';
+import { settleAll } from '../nodes/wait';
 
 export interface NodeStart extends StartConfig {
   readonly containerId: string;

@@ -1,8 +1,8 @@
-import { type Memory, memoryOf } from '../domain/memory-limits';
-import { NEVER } from '../domain/operation-context';
-import { parseInfo } from '../domain/parse/info';
-import type { NodeConnection } from '../redis/connection';
-import { timeLimits } from '../time-limits';
+import { type Memory, memoryOf } from '../../domain/memory-limits';
+import { NEVER } from '../../domain/operation-context';
+import { parseInfo } from '../../domain/parse/info';
+import type { NodeConnection } from '../../redis/connection';
+import { timeLimits } from '../../time-limits';
 import { rest } from './wait';
 
 /** @throws NoRoute, NoReply, ServerError */

@@ -1,9 +1,9 @@
-import { formatCount } from '../domain/format';
-import { atLeast, type ServerVersion, versionOf } from '../domain/images/server-version';
-import type { NodeSnapshot } from '../domain/snapshot';
-import { type Text, text } from '../domain/text';
-import type { ServerAccess } from '../monitor/roles';
-import { askStrandedKeys } from '../redis/query-stranded-keys';
+import { formatCount } from '../../domain/format';
+import { atLeast, type ServerVersion, versionOf } from '../../domain/images/server-version';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import type { ServerAccess } from '../../monitor/roles';
+import { askStrandedKeys } from '../../redis/query-stranded-keys';
 
 /** Which servers delete the keys of other masters' slots: when a master starts, and when a replica becomes one. */
 const DELETES = {

@@ -1,9 +1,9 @@
-import { removeNeverStarted } from '../docker/containers/helper-container';
-import { LABEL } from '../docker/labels';
-import { isWorkOn, revokeWork } from '../docker/leases/work-lease';
-import { listBackupVolumes, removeVolume } from '../docker/volumes/volumes';
-import { errorMessage } from '../domain/failure';
-import type { NodeControl } from '../monitor/roles';
+import { removeNeverStarted } from '../../docker/containers/helper-container';
+import { LABEL } from '../../docker/labels';
+import { isWorkOn, revokeWork } from '../../docker/leases/work-lease';
+import { listBackupVolumes, removeVolume } from '../../docker/volumes/volumes';
+import { errorMessage } from '../../domain/failure';
+import type { NodeControl } from '../../monitor/roles';
 
 /**
  * Takes over from processes that have stopped working on a topology: revokes their leases, so that they do nothing more

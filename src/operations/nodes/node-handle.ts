@@ -1,20 +1,20 @@
-import type { NodeRef } from '../domain/failover/failover-plan';
-import { errorMessage, Failure } from '../domain/failure';
-import type { OperationContext } from '../domain/operation-context';
-import { clusterView } from '../domain/parse/cluster-nodes';
+import type { NodeRef } from '../../domain/failover/failover-plan';
+import { errorMessage, Failure } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import { clusterView } from '../../domain/parse/cluster-nodes';
 import type {
   ClusterView,
   IntendedRole,
   JoiningNode,
   NodeSnapshot,
   TopologySnapshot,
-} from '../domain/snapshot';
-import { type Text, text } from '../domain/text';
-import { containerOf, hostOf, observedRole } from '../domain/topology';
-import type { ServerAccess } from '../monitor/roles';
-import { NodeConnection } from '../redis/connection';
-import { NoRoute } from '../redis/dial';
-import { NoReply, type Reply, ServerError } from '../redis/reply';
+} from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { containerOf, hostOf, observedRole } from '../../domain/topology';
+import type { ServerAccess } from '../../monitor/roles';
+import { NodeConnection } from '../../redis/connection';
+import { NoRoute } from '../../redis/dial';
+import { NoReply, type Reply, ServerError } from '../../redis/reply';
 
 /** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
 export interface NodeHandle {

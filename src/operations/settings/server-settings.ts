@@ -3,11 +3,11 @@ import {
   differingSettings,
   parseUsers,
   type ServerSettings,
-} from '../domain/config/server-settings';
-import { fieldsOf } from '../domain/parse/sentinel';
-import type { NodeConnection } from '../redis/connection';
-import { isLoading, ServerError } from '../redis/reply';
-import { timeLimits } from '../time-limits';
+} from '../../domain/config/server-settings';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import type { NodeConnection } from '../../redis/connection';
+import { isLoading, ServerError } from '../../redis/reply';
+import { timeLimits } from '../../time-limits';
 
 type ServerKind = 'data' | 'sentinel';
 

@@ -1,17 +1,17 @@
-import { type ContainerRow, holderIn } from '../docker/containers/container-row';
-import { listTopologyContainers, removeContainer } from '../docker/containers/containers';
-import type { Engine } from '../docker/engine';
-import { engineTrouble } from '../docker/engine-errors';
-import { LABEL } from '../docker/labels';
-import { revokeWork } from '../docker/leases/work-lease';
-import { listTopologyNetworks, removeNetwork } from '../docker/networks/networks';
-import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../docker/volumes/volumes';
-import { machinesOf } from '../domain/create/placement';
-import { errorMessage, Failure } from '../domain/failure';
-import type { OperationContext } from '../domain/operation-context';
-import { text } from '../domain/text';
-import type { NodeControl } from '../monitor/roles';
-import { forEachLimit, settleAll } from './wait';
+import { type ContainerRow, holderIn } from '../../docker/containers/container-row';
+import { listTopologyContainers, removeContainer } from '../../docker/containers/containers';
+import type { Engine } from '../../docker/engine';
+import { engineTrouble } from '../../docker/engine-errors';
+import { LABEL } from '../../docker/labels';
+import { revokeWork } from '../../docker/leases/work-lease';
+import { listTopologyNetworks, removeNetwork } from '../../docker/networks/networks';
+import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../docker/volumes/volumes';
+import { machinesOf } from '../../domain/create/placement';
+import { errorMessage, Failure } from '../../domain/failure';
+import type { OperationContext } from '../../domain/operation-context';
+import { text } from '../../domain/text';
+import type { NodeControl } from '../../monitor/roles';
+import { forEachLimit, settleAll } from '../nodes/wait';
 
 /** Only what is on machines of a Swarm that do not respond is left of a topology. */
 export class PartlyRemoved extends Failure {

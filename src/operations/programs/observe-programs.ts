@@ -1,32 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage } from '../domain/failure';
-import { USUAL_HOLD_MS } from '../domain/faults/hold';
-import { commandCounts, errorCounts, parseClientList, refusalCounts } from '../domain/parse/client-list';
-import { KNOWN_WAITING, waitingCommands } from '../domain/parse/command-flags';
-import { parseInfo } from '../domain/parse/info';
-import type { ProgramEvidence } from '../domain/programs/evidence';
-import { type ProgramPosition, sampledPositions } from '../domain/programs/forwarded/program-positions';
-import { judge } from '../domain/programs/judge';
-import { type ProgramIdentity, programKey } from '../domain/programs/program-identity';
-import { type ProgramImpact, programName, wasObserved, worstFirst } from '../domain/programs/program-impact';
-import { joinAcrossVersions } from '../domain/programs/sampled/mixed-versions';
-import type { NodeSample } from '../domain/programs/sampled/node-sample';
-import { isProgram, ProgramLog } from '../domain/programs/sampled/program-log';
-import { sampledEvidence, worksSteadily } from '../domain/programs/sampled/sampled-evidence';
-import type { Period } from '../domain/programs/sampled/sampled-workloads';
-import { withoutUnnamedNodes } from '../domain/programs/sampled/unnamed-nodes';
-import type { NodeSnapshot } from '../domain/snapshot';
-import { joinTexts, type Text, text } from '../domain/text';
-import { topologyStructure } from '../domain/topology';
-import { getOrCreate } from '../domain/util/cache';
-import type { ServerAccess } from '../monitor/roles';
-import type { NodeConnection } from '../redis/connection';
-import { Connections } from '../redis/connection-pool';
-import { overNetwork, type Target } from '../redis/dial';
-import { ServerError } from '../redis/reply';
-import { ExecutedCommands } from './programs/executed-commands';
-import { ReplacedMasters } from './programs/replaced-masters';
-import { ScriptCallers } from './programs/script-callers';
+import { errorMessage } from '../../domain/failure';
+import { USUAL_HOLD_MS } from '../../domain/faults/hold';
+import { commandCounts, errorCounts, parseClientList, refusalCounts } from '../../domain/parse/client-list';
+import { KNOWN_WAITING, waitingCommands } from '../../domain/parse/command-flags';
+import { parseInfo } from '../../domain/parse/info';
+import type { ProgramEvidence } from '../../domain/programs/evidence';
+import { type ProgramPosition, sampledPositions } from '../../domain/programs/forwarded/program-positions';
+import { judge } from '../../domain/programs/judge';
+import { type ProgramIdentity, programKey } from '../../domain/programs/program-identity';
+import {
+  type ProgramImpact,
+  programName,
+  wasObserved,
+  worstFirst,
+} from '../../domain/programs/program-impact';
+import { joinAcrossVersions } from '../../domain/programs/sampled/mixed-versions';
+import type { NodeSample } from '../../domain/programs/sampled/node-sample';
+import { isProgram, ProgramLog } from '../../domain/programs/sampled/program-log';
+import { sampledEvidence, worksSteadily } from '../../domain/programs/sampled/sampled-evidence';
+import type { Period } from '../../domain/programs/sampled/sampled-workloads';
+import { withoutUnnamedNodes } from '../../domain/programs/sampled/unnamed-nodes';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { joinTexts, type Text, text } from '../../domain/text';
+import { topologyStructure } from '../../domain/topology';
+import { getOrCreate } from '../../domain/util/cache';
+import type { ServerAccess } from '../../monitor/roles';
+import type { NodeConnection } from '../../redis/connection';
+import { Connections } from '../../redis/connection-pool';
+import { overNetwork, type Target } from '../../redis/dial';
+import { ServerError } from '../../redis/reply';
+import { ExecutedCommands } from './executed-commands';
+import { ReplacedMasters } from './replaced-masters';
+import { ScriptCallers } from './script-callers';
 
 /** Time between two samples of a node, ms. */
 const EVERY_MS = 250;

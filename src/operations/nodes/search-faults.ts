@@ -1,9 +1,9 @@
-import { errorMessage } from '../domain/failure';
-import type { TopologySnapshot } from '../domain/snapshot';
-import { type Text, text } from '../domain/text';
-import { observedRole, ownSlots } from '../domain/topology';
-import type { ServerAccess } from '../monitor/roles';
-import { searchVersionIn } from '../redis/query-evidence';
+import { errorMessage } from '../../domain/failure';
+import type { TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { observedRole, ownSlots } from '../../domain/topology';
+import type { ServerAccess } from '../../monitor/roles';
+import { searchVersionIn } from '../../redis/query-evidence';
 import { isServerTrouble } from './node-handle';
 
 /** From this version on, the search module asks all masters. */

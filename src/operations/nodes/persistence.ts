@@ -1,12 +1,12 @@
-import { errorMessage } from '../domain/failure';
-import { parseInfo } from '../domain/parse/info';
-import { fieldsOf } from '../domain/parse/sentinel';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import type { Persistence } from '../domain/spec';
-import { failsToAppend } from '../domain/take-down/master-data';
-import { readStartup } from '../monitor/discovery/startup';
-import type { NodeControl, ServerAccess } from '../monitor/roles';
-import { timeLimits } from '../time-limits';
+import { errorMessage } from '../../domain/failure';
+import { parseInfo } from '../../domain/parse/info';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { Persistence } from '../../domain/spec';
+import { failsToAppend } from '../../domain/take-down/master-data';
+import { readStartup } from '../../monitor/discovery/startup';
+import type { NodeControl, ServerAccess } from '../../monitor/roles';
+import { timeLimits } from '../../time-limits';
 
 /** What a server writes to disk while it runs. */
 interface Written {

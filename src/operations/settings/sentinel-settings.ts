@@ -1,8 +1,8 @@
-import type { Engine } from '../docker/engine';
-import { readFile } from '../docker/files/files';
-import { directivesIn, sentinelLines } from '../domain/config/directives';
-import { parseInfo } from '../domain/parse/info';
-import type { NodeHandle } from './node-handle';
+import type { Engine } from '../../docker/engine';
+import { readFile } from '../../docker/files/files';
+import { directivesIn, sentinelLines } from '../../domain/config/directives';
+import { parseInfo } from '../../domain/parse/info';
+import type { NodeHandle } from '../nodes/node-handle';
 
 /** Options of SENTINEL SET that no command reports. */
 const UNREPORTED = ['auth-user', 'auth-pass', 'rename-command', 'master-reboot-down-after-period'];

@@ -1,10 +1,10 @@
-import { errorMessage, Failure } from '../domain/failure';
-import { needsClusterRefresh } from '../domain/observed/time-series';
-import { NEVER, type OperationContext } from '../domain/operation-context';
-import { text } from '../domain/text';
-import type { ServerAccess } from '../monitor/roles';
-import type { NodeConnection } from '../redis/connection';
-import { isLoading } from '../redis/reply';
+import { errorMessage, Failure } from '../../domain/failure';
+import { needsClusterRefresh } from '../../domain/observed/time-series';
+import { NEVER, type OperationContext } from '../../domain/operation-context';
+import { text } from '../../domain/text';
+import type { ServerAccess } from '../../monitor/roles';
+import type { NodeConnection } from '../../redis/connection';
+import { isLoading } from '../../redis/reply';
 import { isServerTrouble } from './node-handle';
 import { reportingWait } from './report-wait';
 import { NotYet, rest, settleAll, waitUntil } from './wait';

@@ -1,13 +1,13 @@
-import type { Position } from '../domain/copies/copy';
-import { errorMessage } from '../domain/failure';
-import type { Hold } from '../domain/observed/hold';
-import { parseInfo } from '../domain/parse/info';
-import { fieldsOf } from '../domain/parse/sentinel';
-import type { NodeSnapshot } from '../domain/snapshot';
-import { hasReached } from '../domain/take-down/master-data';
-import type { ServerAccess } from '../monitor/roles';
-import type { NodeConnection } from '../redis/connection';
-import { ServerError } from '../redis/reply';
+import type { Position } from '../../domain/copies/copy';
+import { errorMessage } from '../../domain/failure';
+import type { Hold } from '../../domain/observed/hold';
+import { parseInfo } from '../../domain/parse/info';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import type { NodeSnapshot } from '../../domain/snapshot';
+import { hasReached } from '../../domain/take-down/master-data';
+import type { ServerAccess } from '../../monitor/roles';
+import type { NodeConnection } from '../../redis/connection';
+import { ServerError } from '../../redis/reply';
 import { isServerTrouble } from './node-handle';
 
 export type Info = ReadonlyMap<string, string>;

@@ -28,7 +28,7 @@ import type { StartOptions } from './newest-copy/plan-starts';
 import type { Remark } from './nodes/remark';
 import { forEachLimit, NotYet, waitUntil } from './nodes/wait';
 import { rebuildTopology } from './rebuild/rebuild-topology';
-import { discardSyncSnapshots } from './sync-snapshot';
+import { discardSyncSnapshots } from './snapshots/sync-snapshot';
 import { assertStoppable } from './take-down/assert-stoppable';
 import { bringBack } from './take-down/bring-back';
 import { finishOpenSlots } from './take-down/finish-open-slots';

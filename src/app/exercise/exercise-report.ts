@@ -8,7 +8,7 @@ import { text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { collectEvidence, type Exercise, listExercises } from '../../monitor/exercise-volumes';
 import { transcriptOf } from '../../monitor/transcript';
-import { serverVersionOf } from '../../operations/create/inspect-image';
+import { serverVersionOf } from '../../operations/images/inspect-image';
 import type { Application } from '../application';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { Document } from '../reports/document';

@@ -20,7 +20,7 @@ import { text } from '../../domain/text';
 import { containerOf, topologyStructure } from '../../domain/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { freePortsFor, highestPort } from '../../operations/create/choose-ports';
-import { serverStartOf, serverVersionOf } from '../../operations/create/inspect-image';
+import { serverStartOf, serverVersionOf } from '../../operations/images/inspect-image';
 import { specOfUnused } from '../../operations/rebuild/unused-remains';
 import { newAuthority } from '../../operations/tls/authority';
 

@@ -7,7 +7,7 @@ import { mayWrite } from '../../domain/console/precautions';
 import { DATA_DIR } from '../../domain/create/plan-topology';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { containerOf, selfPeer } from '../../domain/topology';
-import { SERVER_UID } from '../../operations/create/inspect-image';
+import { SERVER_UID } from '../../operations/images/inspect-image';
 
 /** The container in which redis-cli runs. It is released when redis-cli has ended. */
 export type CliContainer = Pick<HelperContainer, 'id' | 'release'>;

@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { MAX_ENTRIES } from '../../domain/timeline/timeline';
 import { containerOf, hasContainer } from '../../domain/topology';
-import { serverVersionOf } from '../../operations/create/inspect-image';
+import { serverVersionOf } from '../../operations/images/inspect-image';
 import type { Application } from '../application';
 import { specToExport } from '../export/export';
 import { queryTopology } from '../topologies';

@@ -8,7 +8,7 @@ import { atLeast } from '../../domain/images/server-version';
 import type { OperationContext } from '../../domain/operation-context';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
-import { fetchImage, serverVersionOf } from '../../operations/create/inspect-image';
+import { fetchImage, serverVersionOf } from '../../operations/images/inspect-image';
 import { explained, type NodeHandle, nodeHandles } from '../../operations/nodes/node-handle';
 import { settleAll } from '../../operations/nodes/wait';
 import { type NodeSetup, readSetup, withoutSecrets } from '../../operations/temporary/read-setup';

@@ -17,7 +17,7 @@ import type { Text } from '../../domain/text';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../../monitor/reachability';
 import { firstFreePort } from '../../operations/create/choose-ports';
 import { createTopology, type LoadData } from '../../operations/create/create-topology';
-import { fetchImage } from '../../operations/create/inspect-image';
+import { fetchImage } from '../../operations/images/inspect-image';
 import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';

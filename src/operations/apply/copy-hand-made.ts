@@ -9,9 +9,9 @@ import { type Text, text } from '../../domain/text';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { dataMasters } from '../backup/data-masters';
-import { describedSettings, handMadeSettings } from '../hand-made';
 import { explained } from '../nodes/node-handle';
-import { OVERRIDDEN } from '../restart/trial-server';
+import { describedSettings, handMadeSettings } from '../servers/hand-made';
+import { OVERRIDDEN } from '../servers/trial-server';
 import { applySettings, readSettings } from '../settings/server-settings';
 
 /** What only the masters of a topology have, and not its description. Contains passwords. */

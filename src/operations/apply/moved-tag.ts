@@ -3,7 +3,7 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { EngineAccess } from '../../monitor/roles';
-import { imageIdOf, runningImage } from '../running-image';
+import { imageIdOf, runningImage } from '../images/running-image';
 
 /** Says that a tag means another image than a topology runs under that name. @throws Failure, Cancelled */
 export async function movedTag(

@@ -34,7 +34,7 @@ import { rollingRestart } from '../restart/rolling-restart';
 import { addNodes, prepareAddition, removeAddition } from '../scaling/add-nodes';
 import { missingIndexes } from '../scaling/copy-settings';
 import { removeSpareNodes } from '../scaling/remove-node';
-import { removeUnkeptSnapshots } from '../sync-snapshot';
+import { removeUnkeptSnapshots } from '../snapshots/sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
 import { ChangeRecord } from './change-record';
 import { configureDataNodes, configureSentinels, SettingsRestored } from './change-settings';

@@ -12,11 +12,11 @@ import { containerOf } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { fetchImage, serverStartOf, serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
 import { explained } from '../nodes/node-handle';
-import { asBytes } from '../restart/node-config';
-import { OVERRIDDEN, TrialExited, withTrialServer } from '../restart/trial-server';
-import { runningImage } from '../running-image';
+import { asBytes } from '../servers/node-config';
+import { OVERRIDDEN, TrialExited, withTrialServer } from '../servers/trial-server';
 import { readConfig } from './read-running';
 
 /**

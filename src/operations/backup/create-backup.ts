@@ -25,8 +25,7 @@ import { text } from '../../domain/text';
 import { containerOf, observedRole } from '../../domain/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../monitor/roles';
 import { explained, ownConnection } from '../nodes/node-handle';
-import type { TemporaryServer } from '../temporary-server';
-import { withVolume } from './backup-volume';
+import type { TemporaryServer } from '../servers/temporary-server';
 import {
   type DumpFile,
   dumpFileOf,
@@ -37,7 +36,8 @@ import {
   saveConsistently,
   tidy,
   written,
-} from './consistent-save';
+} from '../snapshots/consistent-save';
+import { withVolume } from './backup-volume';
 import { type DataMasters, dataMasters, imageOf } from './data-masters';
 import { foreignSlotsOf } from './foreign-keys';
 import { readBack } from './read-back';

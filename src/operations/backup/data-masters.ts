@@ -7,7 +7,7 @@ import { text } from '../../domain/text';
 import { keysOf, ownSlots, topologyStructure } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import type { TopologyReader } from '../../monitor/roles';
-import { runningImage } from '../running-image';
+import { runningImage } from '../images/running-image';
 
 /** A topology and the masters that hold its data, as they have just reported. */
 export interface DataMasters {

@@ -1,7 +1,7 @@
 /** Tells without a server whether a snapshot or an append-only file is empty. What is not understood counts as data. */
 
 import { NEVER } from '../../domain/operation-context';
-import { decodeBeginning } from '../decode-snapshot';
+import { decodeBeginning } from '../snapshots/decode-snapshot';
 import { type DataFile, measure, readText } from './data-file';
 
 /** Files without keys are tiny, unless commands deleted them. Longer ones are not searched. */

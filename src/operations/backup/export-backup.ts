@@ -18,7 +18,7 @@ import { formatBytes } from '../../domain/format';
 import { NEWEST_REDIS } from '../../domain/images/official-images';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
-import { fetchImage } from '../create/inspect-image';
+import { fetchImage } from '../images/inspect-image';
 import { assertVolume, withVolume } from './backup-volume';
 import { progressCounter } from './progress';
 

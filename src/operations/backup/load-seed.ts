@@ -12,7 +12,7 @@ import type { EngineAccess, NodeControl } from '../../monitor/roles';
 import { StartOver } from '../create/create-topology';
 import { runIn, settingOf } from '../keys/keyspace';
 import { explained } from '../nodes/node-handle';
-import { dumpFileOf, written } from './consistent-save';
+import { dumpFileOf, written } from '../snapshots/consistent-save';
 import { measure } from './data-file';
 import { dataMasters } from './data-masters';
 import type { DataSource, FoundData } from './data-sources';

@@ -7,8 +7,8 @@ import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { infoOf, type Server, settingOf } from '../keys/keyspace';
 import { ownConnection } from '../nodes/node-handle';
 import { rest, settleAll } from '../nodes/wait';
-import { LOADED_MS } from '../temporary-server';
-import { isSaving, tidy } from './consistent-save';
+import { LOADED_MS } from '../servers/temporary-server';
+import { isSaving, tidy } from '../snapshots/consistent-save';
 import {
   hasFailedRewrite,
   historyOf,

@@ -17,13 +17,13 @@ import { configWord, shellWord } from '../../domain/quoting';
 import { loadFailure } from '../../domain/rdb/load-failure';
 import { randomPassword } from '../../domain/secrets';
 import { type Text, text } from '../../domain/text';
-import { serverVersionOf } from '../create/inspect-image';
+import { serverVersionOf } from '../images/inspect-image';
 import { deleteKeys, keyCounts, runIn } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { LOADED_MS, startTemporaryServer, type TemporaryServer } from '../temporary-server';
+import { LOADED_MS, startTemporaryServer, type TemporaryServer } from '../servers/temporary-server';
+import { REPLAY_LINES, replayFailure, replayLosses } from '../snapshots/replay';
 import { assertVolume } from './backup-volume';
 import type { Module } from './modules';
-import { REPLAY_LINES, replayFailure, replayLosses } from './replay';
 import { argumentsForDump } from './time-series';
 
 const CONFIG = 'saved-data.conf';

@@ -13,7 +13,7 @@ import { type Text, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { deleteKeys, fieldOf, listOf, runIfKnown, runIn, type Server } from '../keys/keyspace';
-import { dumpFileOf } from './consistent-save';
+import { dumpFileOf } from '../snapshots/consistent-save';
 import type { LoadedServer } from './loaded-server';
 import type { Module } from './modules';
 import { allowsDebug, reload, rewritten } from './reload';

@@ -6,7 +6,7 @@ import { formatCount } from '../../domain/format';
 import type { OperationContext } from '../../domain/operation-context';
 import { text } from '../../domain/text';
 import type { Server } from '../keys/keyspace';
-import { LOADED_MS } from '../temporary-server';
+import { LOADED_MS } from '../servers/temporary-server';
 import { withLoaded } from './loaded-server';
 import { loadedModules } from './modules';
 

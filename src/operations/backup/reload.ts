@@ -9,8 +9,8 @@ import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { LOADED_MS } from '../temporary-server';
-import { idle, isSaving } from './consistent-save';
+import { LOADED_MS } from '../servers/temporary-server';
+import { idle, isSaving } from '../snapshots/consistent-save';
 import type { Master } from './restore-target';
 
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */

@@ -10,7 +10,7 @@ import type { EngineAccess, NodeControl } from '../../monitor/roles';
 import { infoOf, keyCounts, runIn, settingOf, sum } from '../keys/keyspace';
 import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { type DumpFile, dumpFileOf, written } from './consistent-save';
+import { type DumpFile, dumpFileOf, written } from '../snapshots/consistent-save';
 import { type DataDigest, digestOf } from './data-digest';
 import { SAVED_SNAPSHOT } from './loaded-server';
 import { planLoading, type ShardLoad } from './plan-loading';

@@ -5,8 +5,8 @@ import type { DataFiles } from '../../domain/copies/examined-copy';
 import { isEmptySnapshot, snapshotPosition } from '../../domain/copies/file-contents';
 import type { FilePart } from '../../domain/copies/stop-note';
 import type { Startup } from '../../monitor/discovery/startup';
-import { readSnapshotBeginning } from '../decode-snapshot';
 import { settleAll } from '../nodes/wait';
+import { readSnapshotBeginning } from '../snapshots/decode-snapshot';
 
 /** A snapshot without keys is smaller than this, even with the fields of modules. Bytes. */
 const EMPTY_BYTES = 2048;

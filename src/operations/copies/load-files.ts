@@ -11,8 +11,8 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { Startup } from '../../monitor/discovery/startup';
-import { REPLAY_LINES } from '../backup/replay';
-import { startTemporaryServer, type TemporaryServer } from '../temporary-server';
+import { startTemporaryServer, type TemporaryServer } from '../servers/temporary-server';
+import { REPLAY_LINES } from '../snapshots/replay';
 
 const FOLDER = '/loaded';
 

@@ -16,7 +16,7 @@ import { containerOf, isUp, masterOf, nodeAt, serversBeside } from '../../domain
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import type { Info } from '../nodes/node-state';
-import { hasSyncSnapshot, LOG_LINES } from '../sync-snapshot';
+import { hasSyncSnapshot, LOG_LINES } from '../snapshots/sync-snapshot';
 import { findDataFiles, findSnapshot } from './data-files';
 
 export interface Examined {

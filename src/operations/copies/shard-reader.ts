@@ -29,7 +29,7 @@ import { type Info, readInfo } from '../nodes/node-state';
 import { persistenceOf } from '../nodes/persistence';
 import { reportingWait } from '../nodes/report-wait';
 import { rest, settleAll } from '../nodes/wait';
-import type { TemporaryServer } from '../temporary-server';
+import type { TemporaryServer } from '../servers/temporary-server';
 import type { ShardNodes } from './find-shards';
 import { loadFiles } from './load-files';
 import { type Examined, examine, idAt, idOfAddress, memberOf, stoppedMember } from './read-member';

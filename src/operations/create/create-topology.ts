@@ -34,6 +34,14 @@ import { userAction } from '../../domain/user-actions';
 import { writeExercise } from '../../monitor/exercise-volumes';
 import type { Provisioner, TopologyReader } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
+import {
+  assertTls,
+  fetchImage,
+  SERVER_GID,
+  SERVER_UID,
+  serverStartOf,
+  serverVersionOf,
+} from '../images/inspect-image';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
@@ -43,14 +51,6 @@ import { checkNetwork } from './check-network';
 import { sharedPorts } from './choose-ports';
 import { ServerEnded, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
-import {
-  assertTls,
-  fetchImage,
-  SERVER_GID,
-  SERVER_UID,
-  serverStartOf,
-  serverVersionOf,
-} from './inspect-image';
 import { launchNodes } from './launch-nodes';
 
 /** How long the readiness checks may take to pass once the nodes are connected, in ms. */

@@ -12,11 +12,11 @@ import type { ClusterSpec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
+import { SERVER_GID, SERVER_UID } from '../images/inspect-image';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
-import { SERVER_GID, SERVER_UID } from './inspect-image';
 
 /**
  * How long a step may take, in ms. Every node connects to every other one, which delays their replies when many nodes

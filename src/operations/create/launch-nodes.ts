@@ -23,9 +23,9 @@ import { text } from '../../domain/text';
 import { type Reachable, serverTarget } from '../../monitor/server-target';
 import { NodeConnection } from '../../redis/connection';
 import { preloadClient } from '../../redis/open-client';
+import { SERVER_GID, SERVER_UID, type ServerStart } from '../images/inspect-image';
 import type { NodeHandle } from '../nodes/node-handle';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { SERVER_GID, SERVER_UID, type ServerStart } from './inspect-image';
 
 /** The engine sets up networks one at a time, and can create the next few containers meanwhile. */
 const AT_A_TIME = 6;

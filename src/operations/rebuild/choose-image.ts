@@ -5,8 +5,8 @@ import type { ServerVersion } from '../../domain/images/server-version';
 import type { OperationContext } from '../../domain/operation-context';
 import type { TopologySnapshot } from '../../domain/snapshot';
 import { containerOf } from '../../domain/topology';
-import { fetchImage, serverVersionOf } from '../create/inspect-image';
-import { runningImage } from '../running-image';
+import { fetchImage, serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
 import type { LeftNode } from './left-nodes';
 
 /** The images that a topology is known to run: first those of its containers, whose tags may have moved since. */

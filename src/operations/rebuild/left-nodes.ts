@@ -8,8 +8,8 @@ import type { OperationContext } from '../../domain/operation-context';
 import { snapshotField } from '../../domain/rdb/snapshot-fields';
 import { text } from '../../domain/text';
 import { readConfiguration } from '../../monitor/discovery/configuration';
-import { readSnapshotBeginning } from '../decode-snapshot';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { readSnapshotBeginning } from '../snapshots/decode-snapshot';
 
 /** A node without a container, as its volume shows it. */
 export interface LeftNode extends NodeVolume {

@@ -15,7 +15,7 @@ import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, Provisioner, TopologyReader } from '../../monitor/roles';
 import { markComplete } from '../create/create-topology';
-import { fetchImage } from '../create/inspect-image';
+import { fetchImage } from '../images/inspect-image';
 import { imageFor, imageForData, knownImages } from './choose-image';
 import { coverAddresses } from './cover-addresses';
 import { createAgain } from './create-again';

@@ -31,7 +31,7 @@ import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import type { Provisioner } from '../../monitor/roles';
 import { sharedPorts } from '../create/choose-ports';
-import { fetchImage, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { fetchImage, serverStartOf, serverVersionOf } from '../images/inspect-image';
 import { assignAddresses } from './assign-addresses';
 import { configurationFile, type LeftNode } from './left-nodes';
 

@@ -18,7 +18,7 @@ import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { isUp } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
-import { fetchImage } from '../create/inspect-image';
+import { fetchImage } from '../images/inspect-image';
 import { removeByLabel } from '../removal/remove-topology';
 import { knownImages } from './choose-image';
 import { type LeftNode, readLeftNode } from './left-nodes';

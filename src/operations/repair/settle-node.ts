@@ -16,7 +16,7 @@ import { readInfo } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { putBack } from '../restart/put-back';
-import { waitUntilLoaded } from '../restart/wait-until-loaded';
+import { waitUntilLoaded } from '../servers/wait-until-loaded';
 import { takeDown } from '../take-down/take-down';
 
 /**

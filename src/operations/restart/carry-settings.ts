@@ -17,7 +17,7 @@ import { type Text, text } from '../../domain/text';
 import { containerOf, topologyStructure } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
-import { describedSettings, handMadeSettings } from '../hand-made';
+import { describedSettings, handMadeSettings } from '../servers/hand-made';
 import { applySettings, readSettings } from '../settings/server-settings';
 
 /** What a replica lacks of the settings and users that its master was given by hand. Contains passwords. */

@@ -23,21 +23,21 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { containerOf, topologyStructure, usesTls } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
-import { dumpFileOf, idle, tidy, written } from '../backup/consistent-save';
 import { loadedModules } from '../backup/modules';
-import { assertTls, fetchImage, serverVersionOf } from '../create/inspect-image';
 import { checkFailover } from '../failover/check-readiness';
+import { assertTls, fetchImage, serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
 import { explained } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
-import { runningImage } from '../running-image';
-import { LOADED_MS, type TemporaryServer } from '../temporary-server';
+import { changedConfig, nodesLacking, readConfig, reportedValues } from '../servers/node-config';
+import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
+import { OVERRIDDEN, Rejected, type Trial, TrialExited, withTrialServer } from '../servers/trial-server';
+import { dumpFileOf, idle, tidy, written } from '../snapshots/consistent-save';
 import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
 import { interruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
-import { changedConfig, nodesLacking, readConfig, reportedValues } from './node-config';
 import { returnOf } from './predecessor';
 import { settledTopology } from './settled-topology';
-import { OVERRIDDEN, Rejected, type Trial, TrialExited, withTrialServer } from './trial-server';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on

@@ -19,7 +19,7 @@ import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failo
 import { makeMaster, redirect, StepLog } from '../failover/switch-roles';
 import { connectNodes, nodeHandles } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { serverFile } from './node-config';
+import { serverFile } from '../servers/node-config';
 import { SETTLED_MS, staysAway } from './settled-topology';
 
 /**

@@ -7,11 +7,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { loadedModules } from '../backup/modules';
-import { runningImage } from '../running-image';
+import { runningImage } from '../images/running-image';
+import { changedConfig, type NodeConfig, readConfig } from '../servers/node-config';
+import { LOADED_MS } from '../servers/temporary-server';
+import { OVERRIDDEN, withTrialServer } from '../servers/trial-server';
 import { applySettings, readSettings } from '../settings/server-settings';
-import { LOADED_MS } from '../temporary-server';
-import { changedConfig, type NodeConfig, readConfig } from './node-config';
-import { OVERRIDDEN, withTrialServer } from './trial-server';
 
 /** A server refuses to exit while it writes its first append-only file. */
 const isLeftOut = (name: string): boolean =>

@@ -4,8 +4,8 @@ import { putFiles, readFile } from '../../docker/files/files';
 import { type NodeChange, needsImage } from '../../domain/restart/restart-plan';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { containerOf, masterOf } from '../../domain/topology';
-import { imageIdOf } from '../running-image';
-import { serverFile } from './node-config';
+import { imageIdOf } from '../images/running-image';
+import { serverFile } from '../servers/node-config';
 
 /** Outside the volume, so it goes away with the container. */
 const FILE = '.topology-predecessor';

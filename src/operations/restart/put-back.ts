@@ -11,7 +11,7 @@ import { DATA_DIR } from '../../domain/create/plan-topology';
 import type { OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { containerOf } from '../../domain/topology';
-import { configFiles, readConfig } from './node-config';
+import { configFiles, readConfig } from '../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
 export const BEFORE = '.topology-conf-before';

@@ -8,7 +8,7 @@ import type { Provisioner } from '../../monitor/roles';
 import { releaseAfterFailure, releaseHolds } from '../holds/release-holds';
 import { compareReplica } from '../keys/compare-replica';
 import { nodeHandles } from '../nodes/node-handle';
-import { removeUnkeptSnapshots } from '../sync-snapshot';
+import { removeUnkeptSnapshots } from '../snapshots/sync-snapshot';
 import { handOver } from './hand-over';
 import { predecessorOf } from './predecessor';
 import { countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './rejected-commands';

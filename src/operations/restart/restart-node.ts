@@ -13,14 +13,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
 import { containerOf, masterOf } from '../../domain/topology';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
-import { dumpFileOf, idle, type SavingMaster, tidy } from '../backup/consistent-save';
-import { serverStartOf } from '../create/inspect-image';
 import { failsOverByItself, holdReplica } from '../holds/holds';
+import { serverStartOf } from '../images/inspect-image';
+import { imageIdOf, runningImage } from '../images/running-image';
 import { roleOf } from '../nodes/node-handle';
 import { type Changes, replaceNode } from '../repair/recreate-node';
-import { imageIdOf, runningImage } from '../running-image';
-import { DataNotLoaded } from '../take-down/confirm-data';
-import { compactAppendOnlyFile, removeAppendOnlyFile } from './data-files';
 import {
   changedConfig,
   configFiles,
@@ -29,11 +26,14 @@ import {
   saveConfig,
   serverCommand,
   serverFile,
-} from './node-config';
+} from '../servers/node-config';
+import { waitUntilLoaded } from '../servers/wait-until-loaded';
+import { dumpFileOf, idle, type SavingMaster, tidy } from '../snapshots/consistent-save';
+import { compactAppendOnlyFile, removeAppendOnlyFile } from '../snapshots/data-files';
+import { DataNotLoaded } from '../take-down/confirm-data';
 import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
 import { AFTER, BEFORE } from './put-back';
 import { countRejected, lastRejected } from './rejected-commands';
-import { waitUntilLoaded } from './wait-until-loaded';
 
 interface RestartOptions {
   /** Ids of the nodes that lack the change. */

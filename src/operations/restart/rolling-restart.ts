@@ -22,17 +22,17 @@ import { createBackup, deleteBackup } from '../backup/create-backup';
 import { releaseHolds } from '../holds/release-holds';
 import { startNodes } from '../lifecycle';
 import { explained, nodeHandles } from '../nodes/node-handle';
+import { nodesLacking } from '../servers/node-config';
+import { trialPurpose } from '../servers/trial-server';
 import { DataNotLoaded } from '../take-down/confirm-data';
 import { checkTopology } from '../verify/verify-topology';
 import { carryOver, planCarries } from './carry-settings';
 import { assertManaged, checkRestart } from './check-restart';
 import { finishHandOver } from './hand-over';
-import { nodesLacking } from './node-config';
 import { settleContainers } from './put-back';
 import { ReplicaDiffers } from './rejected-commands';
 import { BackedOut, type Restarted, restartAll } from './restart-all';
 import { SETTLED_MS } from './settled-topology';
-import { trialPurpose } from './trial-server';
 
 export interface RestartOutcome extends Restarted {
   /** The data from before a change of the image. */

@@ -15,7 +15,7 @@ import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { isData, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { removeUnkeptSnapshots } from '../sync-snapshot';
+import { removeUnkeptSnapshots } from '../snapshots/sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
 import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
 import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';

@@ -10,7 +10,7 @@ import type { NodeControl } from '../../monitor/roles';
 import { isServerTrouble } from '../nodes/node-handle';
 import { type Info, readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { LOADED_MS } from '../temporary-server';
+import { LOADED_MS } from '../servers/temporary-server';
 
 /** A master just before it stopped. */
 export interface LastState {

@@ -12,8 +12,8 @@ import { ServerError } from '../../redis/reply';
 import { ownConnection } from '../nodes/node-handle';
 import type { Info } from '../nodes/node-state';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
-import { compactAppendOnlyFile } from '../restart/data-files';
 import { readSettings } from '../settings/server-settings';
+import { compactAppendOnlyFile } from '../snapshots/data-files';
 
 /** The server writes its whole data set while clients wait. In ms. */
 const SAVED_MS = 120_000;

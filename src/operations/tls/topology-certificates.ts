@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
-import { SERVER_GID, SERVER_UID } from '../create/inspect-image';
+import { SERVER_GID, SERVER_UID } from '../images/inspect-image';
 import { authority, reachedAt, renewed } from './authority';
 
 /**

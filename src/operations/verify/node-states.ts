@@ -10,11 +10,11 @@ import { containerOf } from '../../domain/topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/roles';
 import { isLoading, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';
-import { serverVersionOf } from '../create/inspect-image';
+import { serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
 import type { Remark } from '../nodes/remark';
 import { reportingWait } from '../nodes/report-wait';
 import { forEachLimit, NotYet, rest, waitUntil } from '../nodes/wait';
-import { runningImage } from '../running-image';
 
 /**
  * Reads back the result of an action on nodes. That an engine accepted a request says little: it reports a container as

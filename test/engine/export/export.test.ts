@@ -11,7 +11,7 @@ import { shellScript } from '../../../src/domain/export/shell-script';
 import { ownLogin, type Secrets } from '../../../src/domain/secrets';
 import type { Shape } from '../../../src/domain/spec';
 import { render, text } from '../../../src/domain/text';
-import { serverVersionOf } from '../../../src/operations/create/inspect-image';
+import { serverVersionOf } from '../../../src/operations/images/inspect-image';
 import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
 import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
 import { NotYet, waitUntil } from '../../../src/operations/nodes/wait';

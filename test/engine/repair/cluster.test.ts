@@ -7,7 +7,7 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src/domain/topology';
-import { SERVER_GID, SERVER_UID } from '../../../src/operations/create/inspect-image';
+import { SERVER_GID, SERVER_UID } from '../../../src/operations/images/inspect-image';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
 import { Fixture, work } from '../../fixtures/fixture';

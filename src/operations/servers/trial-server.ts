@@ -12,9 +12,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf, usesTls } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
-import { SERVER_GID, SERVER_UID, serverStartOf } from '../create/inspect-image';
-import { startTemporaryServer, type TemporaryServer } from '../temporary-server';
+import { SERVER_GID, SERVER_UID, serverStartOf } from '../images/inspect-image';
 import { configFiles, type NodeConfig, serverCommand } from './node-config';
+import { startTemporaryServer, type TemporaryServer } from './temporary-server';
 
 export interface Trial {
   readonly topology: TopologySnapshot;

@@ -1,7 +1,7 @@
-import { inspectContainer } from '../docker/containers/containers';
-import type { Engine } from '../docker/engine';
-import { ignoreNotFound } from '../docker/engine-errors';
-import { inspectImage } from '../docker/images/images';
+import { inspectContainer } from '../../docker/containers/containers';
+import type { Engine } from '../../docker/engine';
+import { ignoreNotFound } from '../../docker/engine-errors';
+import { inspectImage } from '../../docker/images/images';
 
 /** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
 export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): Promise<string | undefined> {

@@ -6,7 +6,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { NodeControl } from '../../monitor/roles';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { LOADED_MS } from '../temporary-server';
+import { LOADED_MS } from './temporary-server';
 
 /** A server responds while it loads its data, and may still exit over it. */
 export async function waitUntilLoaded(

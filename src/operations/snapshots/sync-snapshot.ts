@@ -1,14 +1,14 @@
 import { posix } from 'node:path';
-import { readLogTail } from '../docker/containers/logs';
-import { putFiles } from '../docker/files/files';
-import { EMPTY_SNAPSHOT, isLeftBySync } from '../domain/rdb/sync-snapshot';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { readStartup, type Startup } from '../monitor/discovery/startup';
-import type { EngineAccess, NodeControl } from '../monitor/roles';
-import { dumpFileOf, type SavingMaster, tidy } from './backup/consistent-save';
-import { SERVER_GID, SERVER_UID } from './create/inspect-image';
+import { readLogTail } from '../../docker/containers/logs';
+import { putFiles } from '../../docker/files/files';
+import { EMPTY_SNAPSHOT, isLeftBySync } from '../../domain/rdb/sync-snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { readStartup, type Startup } from '../../monitor/discovery/startup';
+import type { EngineAccess, NodeControl } from '../../monitor/roles';
+import { SERVER_GID, SERVER_UID } from '../images/inspect-image';
+import { settleAll } from '../nodes/wait';
+import { dumpFileOf, type SavingMaster, tidy } from './consistent-save';
 import { readSnapshotBeginning } from './decode-snapshot';
-import { settleAll } from './nodes/wait';
 
 /** A replica logs several lines a second while its master is away. */
 export const LOG_LINES = 20_000;

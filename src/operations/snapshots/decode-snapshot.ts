@@ -1,15 +1,15 @@
 /** Reads the fields at the beginning of a node's snapshot, whether or not the file is compressed as a whole. */
 
-import type { Engine } from '../docker/engine';
-import { readBeginning } from '../docker/files/files';
-import { errorMessage } from '../domain/failure';
+import type { Engine } from '../../docker/engine';
+import { readBeginning } from '../../docker/files/files';
+import { errorMessage } from '../../domain/failure';
 import {
   ENVELOPE_BYTES,
   type Frame,
   frameOf,
   hasEnvelope,
   LZ4_STORED,
-} from '../domain/rdb/compressed-snapshot';
+} from '../../domain/rdb/compressed-snapshot';
 
 /** The first bytes of a snapshot, uncompressed, or why they are unknown. */
 export type SnapshotBeginning =

@@ -7,10 +7,10 @@ import { NEVER } from '../../domain/operation-context';
 import { text } from '../../domain/text';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
-import { idle, type SavingMaster } from '../backup/consistent-save';
 import { infoOf } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { reportedValues } from './node-config';
+import { reportedValues } from '../servers/node-config';
+import { idle, type SavingMaster } from './consistent-save';
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
 const WRITTEN_MS = 900_000;

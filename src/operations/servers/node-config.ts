@@ -19,9 +19,9 @@ import { containerOf } from '../../domain/topology';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
-import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../create/inspect-image';
+import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
 import { explained } from '../nodes/node-handle';
-import { runningImage } from '../running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
 export interface NodeConfig {

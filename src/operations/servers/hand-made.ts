@@ -1,14 +1,14 @@
-import { differingSettings, isOwnSetting, type ServerSettings } from '../domain/config/server-settings';
-import { redisConf } from '../domain/create/server-config';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import type { Spec } from '../domain/spec';
-import { containerOf } from '../domain/topology';
-import type { NodeControl } from '../monitor/roles';
-import { serverStartOf, serverVersionOf } from './create/inspect-image';
-import { asBytes } from './restart/node-config';
-import { withTrialServer } from './restart/trial-server';
-import { runningImage } from './running-image';
-import { readSettings } from './settings/server-settings';
+import { differingSettings, isOwnSetting, type ServerSettings } from '../../domain/config/server-settings';
+import { redisConf } from '../../domain/create/server-config';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import type { Spec } from '../../domain/spec';
+import { containerOf } from '../../domain/topology';
+import type { NodeControl } from '../../monitor/roles';
+import { serverStartOf, serverVersionOf } from '../images/inspect-image';
+import { runningImage } from '../images/running-image';
+import { readSettings } from '../settings/server-settings';
+import { asBytes } from './node-config';
+import { withTrialServer } from './trial-server';
 
 /**
  * The settings and users that a data node would have if nobody had changed it by hand. A temporary server tells, since

@@ -1,12 +1,16 @@
 import { randomInt } from 'node:crypto';
-import { type HeldOptions, type HelperContainer, holdContainer } from '../docker/containers/helper-container';
-import type { Engine } from '../docker/engine';
-import type { Failure } from '../domain/failure';
-import type { Login } from '../domain/secrets';
-import type { Text } from '../domain/text';
-import { serverTarget } from '../monitor/server-target';
-import { NodeConnection } from '../redis/connection';
-import { NotYet, waitUntil } from './nodes/wait';
+import {
+  type HeldOptions,
+  type HelperContainer,
+  holdContainer,
+} from '../../docker/containers/helper-container';
+import type { Engine } from '../../docker/engine';
+import type { Failure } from '../../domain/failure';
+import type { Login } from '../../domain/secrets';
+import type { Text } from '../../domain/text';
+import { serverTarget } from '../../monitor/server-target';
+import { NodeConnection } from '../../redis/connection';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 /** Loading several gigabytes takes a while. In ms. */
 export const LOADED_MS = 600_000;

@@ -6,12 +6,12 @@ import type { TopologySnapshot } from '../../domain/snapshot';
 import type { Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { ofName } from '../../monitor/known-topologies';
+import { secretsFor } from '../../operations/create/new-secrets';
 import {
   bringUp as bring,
   finishTopology as finish,
   waitReady as wait,
-} from '../../operations/create/bring-up';
-import { secretsFor } from '../../operations/create/new-secrets';
+} from '../../operations/lifecycle/bring-up';
 import { createAgain } from '../../operations/rebuild/create-again';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';

@@ -8,7 +8,7 @@ import { defaultSpec, type Shape, type Spec } from '../../domain/spec';
 import { text } from '../../domain/text';
 import { collectEvidence, writeExercise } from '../../monitor/exercise-volumes';
 import { createTopology } from '../../operations/create/create-topology';
-import { performStep } from '../../operations/exercise';
+import { performStep } from '../../operations/lifecycle/exercise';
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
 

@@ -15,7 +15,7 @@ import {
   stopNodes,
   toRebuild,
   unpauseNodes,
-} from '../../operations/lifecycle';
+} from '../../operations/lifecycle/lifecycle';
 import {
   type Confirmation,
   confirmKilled,
@@ -29,7 +29,7 @@ import { recordingAction } from '../exercise/record-action';
 import { runOperation } from '../run-operation';
 import { resumeLeftSentinels } from './left-behind';
 
-export { deletedByStopping, type StopOptions } from '../../operations/lifecycle';
+export { deletedByStopping, type StopOptions } from '../../operations/lifecycle/lifecycle';
 export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';
 
 export interface ChosenNode {

@@ -10,7 +10,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import type { Text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
-import { restartNodes } from '../lifecycle';
+import { restartNodes } from '../lifecycle/lifecycle';
 import { victimOf } from './victim';
 
 /** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */

@@ -6,7 +6,7 @@ import type { NodeSnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import type { Provisioner } from '../../monitor/roles';
-import { restartNodes } from '../lifecycle';
+import { restartNodes } from '../lifecycle/lifecycle';
 
 /** Restarts a sentinel without the id in its file, so that it picks a new one. @throws Failure, Cancelled */
 export async function renewSentinelId(

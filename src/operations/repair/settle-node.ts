@@ -11,7 +11,7 @@ import { keysIn } from '../../domain/take-down/master-data';
 import { type Text, text } from '../../domain/text';
 import { containerOf, findNodeByName } from '../../domain/topology';
 import type { Provisioner } from '../../monitor/roles';
-import { startNodes } from '../lifecycle';
+import { startNodes } from '../lifecycle/lifecycle';
 import { readInfo } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { NotYet, waitUntil } from '../nodes/wait';

@@ -17,7 +17,7 @@ import { failsOverByItself, holdReplica } from '../holds/holds';
 import { serverStartOf } from '../images/inspect-image';
 import { imageIdOf, runningImage } from '../images/running-image';
 import { roleOf } from '../nodes/node-handle';
-import { type Changes, replaceNode } from '../repair/recreate-node';
+import { type Changes, replaceNode } from '../recreate/recreate-node';
 import {
   changedConfig,
   configFiles,

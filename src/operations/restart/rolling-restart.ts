@@ -20,7 +20,7 @@ import { observedRole } from '../../domain/topology';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { createBackup, deleteBackup } from '../backup/create-backup';
 import { releaseHolds } from '../holds/release-holds';
-import { startNodes } from '../lifecycle';
+import { startNodes } from '../lifecycle/lifecycle';
 import { explained, nodeHandles } from '../nodes/node-handle';
 import { nodesLacking } from '../servers/node-config';
 import { trialPurpose } from '../servers/trial-server';

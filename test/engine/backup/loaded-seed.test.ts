@@ -12,7 +12,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape, Spec } from '../../../src/domain/spec';
 import { text } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { pollTopology, work } from '../../fixtures/fixture';

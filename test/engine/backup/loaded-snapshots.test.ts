@@ -15,7 +15,7 @@ import { containerOf, observedRole } from '../../../src/domain/topology';
 import { createBackup } from '../../../src/operations/backup/create-backup';
 import { digestOf, digestsMatch } from '../../../src/operations/backup/data-digest';
 import { type Restored, restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { NodeConnection } from '../../../src/redis/connection';

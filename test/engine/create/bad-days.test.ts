@@ -7,7 +7,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
-import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { topologyHealth } from '../../../src/domain/health/topology-health';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';

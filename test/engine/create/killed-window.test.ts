@@ -5,7 +5,7 @@ import { topologyHealth } from '../../../src/domain/health/topology-health';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Shape } from '../../../src/domain/spec';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { finishTopology } from '../../../src/operations/create/bring-up';
+import { finishTopology } from '../../../src/operations/lifecycle/bring-up';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -3,7 +3,7 @@
 import { afterAll, expect } from 'vitest';
 import { exec } from '../../../src/docker/exec/exec';
 import { containerOf } from '../../../src/domain/topology';
-import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
-import { waitReady } from '../../../src/operations/create/bring-up';
+import { waitReady } from '../../../src/operations/lifecycle/bring-up';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, node, work } from '../../fixtures/fixture';

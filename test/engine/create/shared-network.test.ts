@@ -6,7 +6,7 @@ import { killContainer, startContainer, stopContainer } from '../../../src/docke
 import { isHostPortFree } from '../../../src/docker/networks/ports';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { sentinelViews } from '../../../src/domain/health/node-health';
-import { restartNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { restartNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { node, pollTopology, work } from '../../fixtures/fixture';
 

@@ -13,7 +13,7 @@ import type { OperationContext } from '../../../src/domain/operation-context';
 import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Text } from '../../../src/domain/text';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
 import { node, work } from '../../fixtures/fixture';
 import { agreed } from '../../fixtures/repairer';

@@ -10,7 +10,7 @@ import type { OperationContext } from '../../../src/domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
 import { containerOf } from '../../../src/domain/topology';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { deleteBackupsOf, putBack } from '../../fixtures/backups';
 import { EngineRelay } from '../../fixtures/engine-relay';

@@ -8,7 +8,7 @@ import { NEVER } from '../../../src/domain/operation-context';
 import { EMPTY_SNAPSHOT } from '../../../src/domain/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf } from '../../../src/domain/topology';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { planStarts } from '../../../src/operations/newest-copy/plan-starts';
 import { readLeftNode } from '../../../src/operations/rebuild/left-nodes';
 import { decodeBeginning } from '../../../src/operations/snapshots/decode-snapshot';

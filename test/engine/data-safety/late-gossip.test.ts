@@ -6,7 +6,7 @@ import { Failure } from '../../../src/domain/failure';
 import { LockLost } from '../../../src/domain/operation-context';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
-import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { fillSlot } from '../../fixtures/fill-slot';

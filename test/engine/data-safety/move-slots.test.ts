@@ -9,7 +9,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';

@@ -5,7 +5,7 @@ import { keySlot } from '../../../src/domain/slots/key-slot';
 import { render } from '../../../src/domain/text';
 import { containerOf } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
-import { startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
 import { node, work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';

@@ -11,7 +11,7 @@ import {
   startNodes,
   stopNodes,
   unpauseNodes,
-} from '../../../src/operations/lifecycle';
+} from '../../../src/operations/lifecycle/lifecycle';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';

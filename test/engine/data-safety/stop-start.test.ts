@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapsho
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
-import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { lossByRestarting, lossByStopping } from '../../../src/operations/newest-copy/before-stop';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';

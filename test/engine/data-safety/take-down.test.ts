@@ -17,7 +17,7 @@ import {
   startNodes,
   stopNodes,
   unpauseNodes,
-} from '../../../src/operations/lifecycle';
+} from '../../../src/operations/lifecycle/lifecycle';
 import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import type { Remark } from '../../../src/operations/nodes/remark';
 import { DataNotLoaded } from '../../../src/operations/take-down/confirm-data';

@@ -9,7 +9,7 @@ import { type Endpoint, resolveEndpoint } from '../../../src/docker/connection/e
 import { openTunnel } from '../../../src/docker/exec/exec';
 import { Failure } from '../../../src/domain/failure';
 import { containerOf } from '../../../src/domain/topology';
-import { startNodes } from '../../../src/operations/lifecycle';
+import { startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { copyImage } from '../../lab/engines/docker-at';

@@ -10,7 +10,7 @@ import type { Shape } from '../../../src/domain/spec';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { execute, runFailover } from '../../../src/operations/failover/run-failover';
-import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';

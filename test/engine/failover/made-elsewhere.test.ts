@@ -5,7 +5,7 @@ import { containerOf, observedRole } from '../../../src/domain/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { rejoinAsReplicas } from '../../../src/operations/failover/rejoin-as-replica';
 import { StepLog } from '../../../src/operations/failover/switch-roles';
-import { startNodes } from '../../../src/operations/lifecycle';
+import { startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { observed, topology as topologyOf } from '../../fixtures/offline/observed';

@@ -6,7 +6,7 @@ import { listLeaseVolumes } from '../../../src/docker/volumes/volumes';
 import type { OperationContext } from '../../../src/domain/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { text } from '../../../src/domain/text';
-import { replaceNode } from '../../../src/operations/repair/recreate-node';
+import { replaceNode } from '../../../src/operations/recreate/recreate-node';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

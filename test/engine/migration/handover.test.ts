@@ -5,7 +5,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import type { Spec } from '../../../src/domain/spec';
 import { render } from '../../../src/domain/text';
 import { masterOf } from '../../../src/domain/topology';
-import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { WritesAtRisk } from '../../../src/operations/migration/handover-guard';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';

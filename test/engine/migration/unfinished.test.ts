@@ -6,7 +6,7 @@ import { slotOwners } from '../../../src/domain/slots/slot-owners';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
-import { killNodes, startNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';

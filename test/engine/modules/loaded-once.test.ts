@@ -8,7 +8,7 @@ import { shellScript } from '../../../src/domain/export/shell-script';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
-import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle';
+import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { runProgram } from '../../fixtures/client-programs';

@@ -8,7 +8,7 @@ import { render, type Text } from '../../../src/domain/text';
 import { containerOf, sentinelsMaster } from '../../../src/domain/topology';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { postponeFailover } from '../../../src/operations/holds/holds';
-import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { succeed } from '../../fixtures/command-line';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { SEQUENCES } from '../../fixtures/shard-model/sequences';

@@ -18,7 +18,7 @@ import { defaultSpec, type Shape, type Spec } from '../../../src/domain/spec';
 import { keysOf, observedRole } from '../../../src/domain/topology';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { killNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';

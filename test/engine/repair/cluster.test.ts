@@ -8,7 +8,7 @@ import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src/domain/topology';
 import { SERVER_GID, SERVER_UID } from '../../../src/operations/images/inspect-image';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { runRepair } from '../../../src/operations/repair/run-repair';
 import { Fixture, work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';

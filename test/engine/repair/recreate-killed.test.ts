@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
-import { startNodes } from '../../../src/operations/lifecycle';
+import { startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';

@@ -5,7 +5,7 @@ import { repairText } from '../../../src/domain/diagnosis/remedy';
 import { existing } from '../../../src/domain/failure';
 import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import { render } from '../../../src/domain/text';
-import { stopNodes } from '../../../src/operations/lifecycle';
+import { stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Fixture, work } from '../../fixtures/fixture';
 import { applyRepair } from '../../fixtures/repairer';
 

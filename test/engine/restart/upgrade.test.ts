@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { topologyHealth } from '../../../src/domain/health/topology-health';
 import type { Shape, Spec } from '../../../src/domain/spec';
-import { restartNodes } from '../../../src/operations/lifecycle';
+import { restartNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { checkRestart } from '../../../src/operations/restart/check-restart';
 import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
 import { containersOf, isMaster, keepingData, versions, withTopology } from '../../fixtures/checked-data';

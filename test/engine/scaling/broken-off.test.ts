@@ -11,7 +11,7 @@ import { planRemoval } from '../../../src/domain/scaling/plan-removal';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import {

@@ -7,7 +7,7 @@ import type { RemovalWay } from '../../../src/domain/scaling/plan-removal';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/topology';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';

@@ -11,7 +11,7 @@ import type { Shape, Spec } from '../../../src/domain/spec';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { killNodes, startNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';

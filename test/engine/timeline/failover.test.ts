@@ -7,7 +7,7 @@ import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
 import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Timelines } from '../../../src/monitor/timelines';
-import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle';
+import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';

@@ -4,7 +4,7 @@ import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render } from '../../../src/domain/text';
 import { observedRole } from '../../../src/domain/topology';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

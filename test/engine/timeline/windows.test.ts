@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render, type Text, text } from '../../../src/domain/text';
 import type { TimelineEntry } from '../../../src/domain/timeline/entry';
 import { observedRole } from '../../../src/domain/topology';
-import { killNodes } from '../../../src/operations/lifecycle';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { EngineRelay } from '../../fixtures/engine-relay';
 import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';

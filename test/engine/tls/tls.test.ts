@@ -6,7 +6,7 @@ import { topologyHealth } from '../../../src/domain/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/snapshot';
 import { containerOf, observedRole } from '../../../src/domain/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { killNodes, startNodes } from '../../../src/operations/lifecycle';
+import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';

@@ -14,7 +14,7 @@ import { observedRole } from '../../../src/domain/topology';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { startNodes } from '../../../src/operations/lifecycle';
+import { startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';

@@ -14,20 +14,20 @@ import { render, text } from '../../domain/text';
 import { containerOf } from '../../domain/topology';
 import { ofName } from '../../monitor/known-topologies';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
+import { choosePorts } from '../create/choose-ports';
+import { waitForServer } from '../create/configure-replication';
+import { configureServers } from '../create/configure-servers';
+import { createTopology, type LoadData, markComplete, PROOF_MS } from '../create/create-topology';
 import { releaseHolds } from '../holds/release-holds';
-import { rebuild, startNodes } from '../lifecycle';
 import { nodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeries } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
-import { resumeSentinels } from '../resume-sentinels';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
-import { choosePorts } from './choose-ports';
-import { waitForServer } from './configure-replication';
-import { configureServers } from './configure-servers';
-import { createTopology, type LoadData, markComplete, PROOF_MS } from './create-topology';
+import { rebuild, startNodes } from './lifecycle';
+import { resumeSentinels } from './resume-sentinels';
 
 /** Restarted servers load their data, and replicas reconnect. In ms. */
 const READY_MS = 60_000;

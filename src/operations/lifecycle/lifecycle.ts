@@ -4,36 +4,36 @@ import {
   killContainer,
   pauseContainer,
   unpauseContainer,
-} from '../docker/containers/containers';
-import { startServer } from '../docker/containers/start-server';
-import type { Engine } from '../docker/engine';
-import { ignoreNotFound } from '../docker/engine-errors';
-import { assertHolder, stopIdleHolder } from '../docker/networks/shared-network';
-import { forgetStopNotes } from '../docker/records/stop-notes';
-import { forgetMembers, rememberMembers } from '../docker/records/stopped-topologies';
-import { refuseLoss } from '../domain/loss';
-import { LockLost, NEVER, type OperationContext } from '../domain/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { sharesNetwork } from '../domain/spec';
-import { detectionMs } from '../domain/take-down/succession';
-import { joinTexts, type Text, text } from '../domain/text';
-import { containerOf, dataNodes, hasContainer, isUp, observedRole } from '../domain/topology';
-import { userAction } from '../domain/user-actions';
-import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../monitor/roles';
-import { withNeighbors } from './copies/find-shards';
-import { withStopNote } from './copies/note-stop';
-import { releaseAfterFailure, releaseHolds } from './holds/release-holds';
-import { beforeRestart, beforeStop, lossByStopping } from './newest-copy/before-stop';
-import type { StartOptions } from './newest-copy/plan-starts';
-import type { Remark } from './nodes/remark';
-import { forEachLimit, NotYet, waitUntil } from './nodes/wait';
-import { rebuildTopology } from './rebuild/rebuild-topology';
-import { discardSyncSnapshots } from './snapshots/sync-snapshot';
-import { assertStoppable } from './take-down/assert-stoppable';
-import { bringBack } from './take-down/bring-back';
-import { finishOpenSlots } from './take-down/finish-open-slots';
-import { stopContainerOf } from './take-down/stop-container';
-import { confirmStarted } from './verify/node-states';
+} from '../../docker/containers/containers';
+import { startServer } from '../../docker/containers/start-server';
+import type { Engine } from '../../docker/engine';
+import { ignoreNotFound } from '../../docker/engine-errors';
+import { assertHolder, stopIdleHolder } from '../../docker/networks/shared-network';
+import { forgetStopNotes } from '../../docker/records/stop-notes';
+import { forgetMembers, rememberMembers } from '../../docker/records/stopped-topologies';
+import { refuseLoss } from '../../domain/loss';
+import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { sharesNetwork } from '../../domain/spec';
+import { detectionMs } from '../../domain/take-down/succession';
+import { joinTexts, type Text, text } from '../../domain/text';
+import { containerOf, dataNodes, hasContainer, isUp, observedRole } from '../../domain/topology';
+import { userAction } from '../../domain/user-actions';
+import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../monitor/roles';
+import { withNeighbors } from '../copies/find-shards';
+import { withStopNote } from '../copies/note-stop';
+import { releaseAfterFailure, releaseHolds } from '../holds/release-holds';
+import { beforeRestart, beforeStop, lossByStopping } from '../newest-copy/before-stop';
+import type { StartOptions } from '../newest-copy/plan-starts';
+import type { Remark } from '../nodes/remark';
+import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { rebuildTopology } from '../rebuild/rebuild-topology';
+import { discardSyncSnapshots } from '../snapshots/sync-snapshot';
+import { assertStoppable } from '../take-down/assert-stoppable';
+import { bringBack } from '../take-down/bring-back';
+import { finishOpenSlots } from '../take-down/finish-open-slots';
+import { stopContainerOf } from '../take-down/stop-container';
+import { confirmStarted } from '../verify/node-states';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
 const AT_A_TIME = 3;

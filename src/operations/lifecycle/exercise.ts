@@ -1,16 +1,16 @@
-import { joinWords } from '../domain/console/command-line';
-import { planStep, type StepAction } from '../domain/console/exercise-step';
-import { currentStep, type StepId, shortcomings } from '../domain/exercise/progress';
-import { refuseLoss } from '../domain/loss';
-import type { OperationContext } from '../domain/operation-context';
-import { lossByFollowing } from '../domain/repair/discarded-data';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { render, type Text, text } from '../domain/text';
-import type { Provisioner } from '../monitor/roles';
-import { transcriptOf } from '../monitor/transcript';
+import { joinWords } from '../../domain/console/command-line';
+import { planStep, type StepAction } from '../../domain/console/exercise-step';
+import { currentStep, type StepId, shortcomings } from '../../domain/exercise/progress';
+import { refuseLoss } from '../../domain/loss';
+import type { OperationContext } from '../../domain/operation-context';
+import { lossByFollowing } from '../../domain/repair/discarded-data';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { render, type Text, text } from '../../domain/text';
+import type { Provisioner } from '../../monitor/roles';
+import { transcriptOf } from '../../monitor/transcript';
+import { explained } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { startNodes, stopNodes } from './lifecycle';
-import { explained } from './nodes/node-handle';
-import { NotYet, waitUntil } from './nodes/wait';
 
 /** Enough for a failover after a split vote. */
 const STEP_MS = 90_000;

@@ -1,22 +1,22 @@
 /** Ends a pause of take-down/misled-sentinels.ts that its own operation could not end. */
 
-import { inspectContainer, unpauseContainer } from '../docker/containers/containers';
-import { readSentinelPauses, removeSentinelPause } from '../docker/records/sentinel-pauses';
-import { DROP_CLIENTS, replicaOfCommand } from '../domain/failover/failover-plan';
-import { newMasterRef } from '../domain/failover/master-address';
-import { refuseLoss } from '../domain/loss';
-import { someNames } from '../domain/node-names';
-import type { SentinelPause } from '../domain/observed/sentinel-pause';
-import type { OperationContext } from '../domain/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
-import { type Text, text } from '../domain/text';
-import { containerOf, masterOf, observedRole } from '../domain/topology';
-import { userAction } from '../domain/user-actions';
-import type { NodeControl } from '../monitor/roles';
-import { keepOverwritten } from './failover/keep-overwritten';
-import { explained } from './nodes/node-handle';
-import type { Remark } from './nodes/remark';
-import { informSentinels, returnedMasters } from './take-down/misled-sentinels';
+import { inspectContainer, unpauseContainer } from '../../docker/containers/containers';
+import { readSentinelPauses, removeSentinelPause } from '../../docker/records/sentinel-pauses';
+import { DROP_CLIENTS, replicaOfCommand } from '../../domain/failover/failover-plan';
+import { newMasterRef } from '../../domain/failover/master-address';
+import { refuseLoss } from '../../domain/loss';
+import { someNames } from '../../domain/node-names';
+import type { SentinelPause } from '../../domain/observed/sentinel-pause';
+import type { OperationContext } from '../../domain/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { containerOf, masterOf, observedRole } from '../../domain/topology';
+import { userAction } from '../../domain/user-actions';
+import type { NodeControl } from '../../monitor/roles';
+import { keepOverwritten } from '../failover/keep-overwritten';
+import { explained } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { informSentinels, returnedMasters } from '../take-down/misled-sentinels';
 
 /**
  * Makes an old master that has started meanwhile a replica, and then unpauses the sentinels. If it is unclear which master

@@ -8,10 +8,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { text } from '../../domain/text';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { openClient } from '../../redis/open-client';
-import { restartNodes } from '../lifecycle';
+import { restartNodes } from '../lifecycle/lifecycle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { sendCommands } from '../repair/send-commands';
-import { issueCertificate } from './topology-certificates';
+import { issueCertificate } from '../tls/topology-certificates';
+import { sendCommands } from './send-commands';
 
 /**
  * Puts a new certificate for all of a container's addresses into the node's volume, and makes a running server load it.

@@ -91,7 +91,7 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
   'src/operations/lifecycle': OPERATIONS,
   'src/redis': pathsOf('create/routes create/reachability tls/ console/'),
   'src/ui': EDITOR,
-  'src/ui/commands': EDITOR,
+  'src/ui/commands/': EDITOR,
   'src/ui/panel': pathsOf('', 'reload themes'),
   'src/ui/tree': ['test/host/', ...pathsOf('', 'node-states menu-focus')],
   l10n: pathsOf('', 'chinese'),

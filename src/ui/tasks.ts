@@ -14,7 +14,7 @@ import type { OperationContext } from '../domain/operation-context';
 import { terminalText } from '../domain/quoting';
 import { FILE_GLOB } from '../domain/topology-file/topology-file-name';
 import type { CommandContext } from './command-context';
-import type { TaskDefinition } from './commands/topology-files';
+import type { TaskDefinition } from './commands/files/topology-files';
 import { failureSentence, localize, t } from './localize';
 
 const TYPE = 'redisTopology';

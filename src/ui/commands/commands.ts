@@ -8,29 +8,42 @@ import {
   exportCa,
   runWith,
   runWithout,
-} from './access';
-import { addServers, removeServers } from './addresses';
-import { changeSettings, changeVersion } from './apply';
-import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './backup';
-import { exportBackupCommand, importDataCommand } from './backup-files';
-import { belongsTo } from './belongs-to';
-import { checkClusterCommand, stopClusterCheckCommand } from './cluster-check';
+} from './clients/access';
+import { checkClusterCommand, stopClusterCheckCommand } from './clients/cluster-check';
+import { openEndpointCommand } from './clients/endpoint';
+import { watchProgramsCommand } from './clients/programs';
+import { chooseTrafficCommand, removeTrafficCommand, startTrafficCommand } from './clients/traffic';
 import type { CommandId } from './command-ids';
-import { drillCommand, drillProgramCommand } from './drill';
-import { openEndpointCommand } from './endpoint';
-import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuiltIn } from './engines';
+import { addServers, removeServers } from './connections/addresses';
+import { belongsTo } from './connections/belongs-to';
+import {
+  chooseContext,
+  hideEngine,
+  removeBuiltIn,
+  showAnotherEngine,
+  startBuiltIn,
+} from './connections/engines';
+import { GROUPS, groupCommand } from './connections/groups';
+import { addFromKubernetes } from './connections/kubernetes';
+import { setRegistryPrefix } from './connections/registry-prefix';
+import { drillCommand, drillProgramCommand } from './drill/drill';
+import { changeSettings, changeVersion } from './files/apply';
+import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './files/backup';
+import { exportBackupCommand, importDataCommand } from './files/backup-files';
+import { exportTopology } from './files/export';
+import { saveOrExport } from './files/save-or-export';
+import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './files/topology-files';
 import {
   doExerciseStepCommand,
   endExerciseCommand,
   nextExerciseCommand,
   startExerciseCommand,
-} from './exercise';
-import { exportTopology } from './export';
-import { failoverCommand } from './failover';
-import { fixFilesCommand } from './fix-files';
-import { GROUPS, groupCommand } from './groups';
-import { addFromKubernetes } from './kubernetes';
-import { checkComposeCommand, fixComposeCommand } from './lint';
+} from './problems/exercise';
+import { fixFilesCommand } from './problems/fix-files';
+import { checkComposeCommand, fixComposeCommand } from './problems/lint';
+import { copyDiagnosis, fixCommand, verifyCommand } from './problems/repair';
+import { howBuilt, saveReport } from './problems/report';
+import { failoverCommand } from './topology/failover';
 import {
   cancelMigrationCommand,
   continueMigrationCommand,
@@ -41,7 +54,7 @@ import {
   rebalanceCommand,
   reshardCommand,
   undoMigrationCommand,
-} from './migration';
+} from './topology/migration';
 import {
   copyAddress,
   ignoreContainer,
@@ -57,12 +70,7 @@ import {
   startCommand,
   stopCommand,
   unpauseCommand,
-} from './nodes';
-import { watchProgramsCommand } from './programs';
-import { setRegistryPrefix } from './registry-prefix';
-import { copyDiagnosis, fixCommand, verifyCommand } from './repair';
-import { howBuilt, saveReport } from './report';
-import { saveOrExport } from './save-or-export';
+} from './topology/nodes';
 import {
   addReplicaCommand,
   addSentinelCommand,
@@ -70,7 +78,7 @@ import {
   addShardCommand,
   finishAdditionCommand,
   removeNodeCommand,
-} from './scaling';
+} from './topology/scaling';
 import {
   createTopologyCommand,
   createTopologyHere,
@@ -81,9 +89,7 @@ import {
   removeTopologyCommand,
   startAll,
   stopAll,
-} from './topologies';
-import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './topology-files';
-import { chooseTrafficCommand, removeTrafficCommand, startTrafficCommand } from './traffic';
+} from './topology/topologies';
 
 /** The implementation of every command in the manifest; the type makes sure that none is missing. */
 export const COMMANDS: Readonly<Record<CommandId, Command>> = {

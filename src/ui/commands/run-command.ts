@@ -3,7 +3,7 @@ import { Cancelled, errorMessage, Failure, type FailureAction } from '../../doma
 import type { Command, CommandContext } from '../command-context';
 import { failureSentence, t } from '../localize';
 import { type CommandId, MANAGE_TRUST } from './command-ids';
-import { askForRegistryPrefix } from './registry-prefix';
+import { askForRegistryPrefix } from './connections/registry-prefix';
 
 /** How a command ended. */
 type Outcome =

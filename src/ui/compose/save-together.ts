@@ -5,7 +5,7 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
 import { errorMessage } from '../../domain/failure';
 import type { Log } from '../../domain/log';
-import { inform, type Offer } from '../commands/inform';
+import { inform, type Offer } from '../commands/dialogs/inform';
 import { t } from '../localize';
 import { fileKey, namesOf } from './documents';
 

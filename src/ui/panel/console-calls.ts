@@ -4,7 +4,7 @@ import { getOrCreate } from '../../domain/util/cache';
 import { transcriptOf } from '../../monitor/transcript';
 import type { ConsoleCall } from '../../protocol';
 import type { CommandContext } from '../command-context';
-import { confirm } from '../commands/confirm';
+import { confirm } from '../commands/dialogs/confirm';
 import { t } from '../localize';
 
 /** The consoles of open dashboards, by topology id. */

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { addServers } from '../../../src/ui/commands/addresses';
+import { addServers } from '../../../src/ui/commands/connections/addresses';
 import { SavedAddresses } from '../../../src/ui/saved-addresses';
 import { window } from '../../fixtures/offline/fake-vscode';
 import { freePort } from '../../lab/free-port';

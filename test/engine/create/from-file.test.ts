@@ -11,7 +11,7 @@ import { ofName } from '../../../src/monitor/known-topologies';
 import { Timelines } from '../../../src/monitor/timelines';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { performTask } from '../../../src/ui/commands/topology-files';
+import { performTask } from '../../../src/ui/commands/files/topology-files';
 import { Fixture, work } from '../../fixtures/fixture';
 import { answers, asked, Uri } from '../../fixtures/offline/fake-vscode';
 import { testLog } from '../../lab/test-log';

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { belongsTo } from '../../../src/ui/commands/belongs-to';
+import { belongsTo } from '../../../src/ui/commands/connections/belongs-to';
 import { settings } from '../../../src/ui/settings';
 import { choices } from '../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../fixtures/offline/observed';

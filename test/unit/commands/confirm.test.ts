@@ -6,7 +6,7 @@ import { Cancelled } from '../../../src/domain/failure';
 import { refuseLoss } from '../../../src/domain/loss';
 import type { OperationContext } from '../../../src/domain/operation-context';
 import { text } from '../../../src/domain/text';
-import { confirm, confirmAndRun } from '../../../src/ui/commands/confirm';
+import { confirm, confirmAndRun } from '../../../src/ui/commands/dialogs/confirm';
 import { answers, asked } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { contextWith } from './context';

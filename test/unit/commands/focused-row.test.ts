@@ -8,7 +8,7 @@ import {
   createTopologyHere,
   refresh,
   refreshEngine,
-} from '../../../src/ui/commands/topologies';
+} from '../../../src/ui/commands/topology/topologies';
 import { offered } from '../../fixtures/offline/fake-vscode';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 

@@ -3,7 +3,7 @@ import { text } from '../../../src/domain/text';
 import { type EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { Store } from '../../../src/monitor/store';
 import { contextOn } from '../../../src/ui/command-context';
-import { pickNodes, pickTopology } from '../../../src/ui/commands/pick';
+import { pickNodes, pickTopology } from '../../../src/ui/commands/dialogs/pick';
 import { selectRow } from '../../../src/ui/tree/selection';
 import { choices, offered } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { window } from 'vscode';
 import { Cancelled } from '../../../src/domain/failure';
-import { growingQuickPick } from '../../../src/ui/commands/quick-pick';
+import { growingQuickPick } from '../../../src/ui/commands/dialogs/quick-pick';
 import { FakeInput } from '../../fixtures/offline/fake-vscode';
 
 const [local, swarm, remote] = [{ label: 'local' }, { label: 'swarm' }, { label: 'remote' }];

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { Uri, window } from 'vscode';
 import { Cancelled } from '../../../src/domain/failure';
 import { readTopologyFile } from '../../../src/domain/topology-file/topology-file';
-import { saveAsFile } from '../../../src/ui/commands/topology-files';
+import { saveAsFile } from '../../../src/ui/commands/files/topology-files';
 import { filesElsewhere, proposed } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 

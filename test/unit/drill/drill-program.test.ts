@@ -1,8 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { forgetProgram, rememberedPrograms, rememberProgram } from '../../../src/ui/commands/choose-program';
-import { drillUserProgram } from '../../../src/ui/commands/drill-program';
+import {
+  forgetProgram,
+  rememberedPrograms,
+  rememberProgram,
+} from '../../../src/ui/commands/drill/choose-program';
+import { drillUserProgram } from '../../../src/ui/commands/drill/drill-program';
 import { workspace } from '../../fixtures/offline/fake-vscode';
 import { topology } from '../../fixtures/offline/observed';
 

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { TopologyBusy } from '../../../src/app/locks/topology-locks';
 import { text } from '../../../src/domain/text';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { undoInterruptedDrills } from '../../../src/ui/commands/drill';
+import { undoInterruptedDrills } from '../../../src/ui/commands/drill/drill';
 import { notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from '../commands/context';
 

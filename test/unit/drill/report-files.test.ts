@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../src/domain/failure';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { copyReport, saveReport } from '../../../src/ui/commands/drill';
+import { copyReport, saveReport } from '../../../src/ui/commands/drill/drill';
 import { env, Uri, window } from '../../fixtures/offline/fake-vscode';
 import { drilled, sentinelDrill, watched } from '../../page/snapshots/drill';
 

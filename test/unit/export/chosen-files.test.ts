@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Uri } from 'vscode';
-import { hasPermissions, writeChosenFile, writeNewFolder } from '../../../src/ui/commands/chosen-files';
+import {
+  hasPermissions,
+  writeChosenFile,
+  writeNewFolder,
+} from '../../../src/ui/commands/dialogs/chosen-files';
 import { filesElsewhere } from '../../fixtures/offline/fake-vscode';
 
 const FILES = [

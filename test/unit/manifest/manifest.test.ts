@@ -335,7 +335,7 @@ describe('when-clauses', () => {
       'redisTopologyLab.listed',
       'redisTopologyLab.previewsPatch',
     ]);
-    const setters = readText('src/ui/context-keys.ts') + readText('src/ui/commands/cluster-check.ts');
+    const setters = readText('src/ui/context-keys.ts') + readText('src/ui/commands/clients/cluster-check.ts');
     for (const key of keys) expect(setters).toContain(`'${key}'`);
   });
 

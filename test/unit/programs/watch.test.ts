@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../../src/domain/snapshot';
 import { render, text } from '../../../src/domain/text';
 import { Store } from '../../../src/monitor/store';
 import type { CommandContext } from '../../../src/ui/command-context';
-import { watchProgramsCommand } from '../../../src/ui/commands/programs';
+import { watchProgramsCommand } from '../../../src/ui/commands/clients/programs';
 import { statusBarItems } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { silentLog } from '../../../src/domain/log';
 import { SavedLogins } from '../../../src/monitor/discovery/saved-logins';
-import { rememberedPrograms } from '../../../src/ui/commands/choose-program';
+import { rememberedPrograms } from '../../../src/ui/commands/drill/choose-program';
 import { SavedAddresses } from '../../../src/ui/saved-addresses';
 import { storageOf } from './storage';
 import of150 from './workspace-of-1.5.0.json';

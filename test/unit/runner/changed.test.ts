@@ -25,7 +25,7 @@ test('every test that a source is mapped to exists', () => {
 });
 
 test.each([
-  ['src/ui/commands/backup.ts', 'test/engine/backup/'],
+  ['src/ui/commands/files/backup.ts', 'test/engine/backup/'],
   ['src/docker/leases/lease.ts', 'test/engine/lock/'],
   ['src/operations/failover/promote.ts', 'test/engine/data-safety/'],
   ['src/time-limits.ts', 'test/engine/lock/'],

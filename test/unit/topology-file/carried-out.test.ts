@@ -6,8 +6,13 @@ import { fileMark } from '../../../src/app/topology-file/file-mark';
 import { Cancelled, existing } from '../../../src/domain/failure';
 import type { EngineSessions } from '../../../src/monitor/engine-sessions';
 import { type CommandContext, contextOn } from '../../../src/ui/command-context';
-import type { TaskDefinition } from '../../../src/ui/commands/topology-files';
-import { applyFile, fileOfTask, performTask, upFromFile } from '../../../src/ui/commands/topology-files';
+import type { TaskDefinition } from '../../../src/ui/commands/files/topology-files';
+import {
+  applyFile,
+  fileOfTask,
+  performTask,
+  upFromFile,
+} from '../../../src/ui/commands/files/topology-files';
 import { registerTasks } from '../../../src/ui/tasks';
 import { TopologyCodeLenses } from '../../../src/ui/topology-files';
 import { answers, asked, filesElsewhere, taskProviders, workspace } from '../../fixtures/offline/fake-vscode';

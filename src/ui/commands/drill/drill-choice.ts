@@ -1,0 +1,98 @@
+import type { Memento } from 'vscode';
+import { possibleFaults } from '../../../domain/drill/plan-drill';
+import { existing, Failure } from '../../../domain/failure';
+import type { Fault } from '../../../domain/faults/faults';
+import type { OldConnections } from '../../../domain/programs/old-connections';
+import type { NodeSnapshot, TopologySnapshot } from '../../../domain/snapshot';
+import type { Shape } from '../../../domain/spec';
+import { text } from '../../../domain/text';
+import { observedRole, topologyStructure } from '../../../domain/topology';
+import { type ChosenProgram, rememberedPrograms, usualProgram } from './choose-program';
+
+/** How the program of a drill finds the master. */
+export type Connection = 'endpoint' | 'nodes';
+
+/** The usual one comes first. */
+export const CONNECTIONS: Readonly<Record<Shape, readonly [Connection, ...Connection[]]>> = {
+  replication: ['endpoint'],
+  sentinel: ['endpoint', 'nodes'],
+  cluster: ['nodes'],
+};
+
+/** What the summary of a drill shows. */
+export interface DrillChoice {
+  /** Undefined: only the test clients work. */
+  readonly program: ChosenProgram | undefined;
+  readonly connection: Connection;
+  readonly oldConnections: OldConnections;
+  readonly fault: Fault;
+  /** The id of the node to break; by default a master, and one that the program uses. */
+  readonly victim: string | undefined;
+  /** Set if the program did not get to work in the previous attempt. */
+  readonly setback?: Setback | undefined;
+}
+
+/** The answer that is most likely to blame, with the URL that was requested in vain. */
+export interface Setback {
+  readonly field: 'program' | 'url';
+  readonly url?: string | undefined;
+}
+
+/** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */
+export function connectionOf(
+  shape: Shape,
+  drill: { readonly oldConnections?: OldConnections | undefined } | undefined,
+): Pick<DrillChoice, 'connection' | 'oldConnections'> {
+  const used = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
+  return {
+    connection: CONNECTIONS[shape].find((one) => one === used) ?? CONNECTIONS[shape][0],
+    oldConnections: drill?.oldConnections ?? 'keep',
+  };
+}
+
+/** The latest program that worked, or else the one that the workspace suggests. */
+export async function usualChoice(state: Memento, { shape }: TopologySnapshot): Promise<DrillChoice> {
+  return {
+    program: await usualProgram(state),
+    ...connectionOf(shape, rememberedPrograms(state)[0]?.drills[0]),
+    fault: 'freeze',
+    victim: undefined,
+  };
+}
+
+/** Lists masters first: breaking them affects clients most. */
+export function breakableNodes(topology: TopologySnapshot): NodeSnapshot[] {
+  const { shards, sentinels } = topologyStructure(topology);
+  return [
+    ...shards.flatMap(({ master }) => master ?? []),
+    ...shards.flatMap(({ replicas }) => replicas),
+    ...sentinels,
+  ].filter((node) => possibleFaults(node, topology).length > 0);
+}
+
+/** @throws Failure if the node is gone, or if none is running */
+export function victimOf(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
+  if (victim !== undefined) return existing(topology.nodes.find(({ id }) => id === victim));
+  const [node] = breakableNodes(topology);
+  if (!node) throw new Failure(text('No node of {0} is running', topology.name));
+  return node;
+}
+
+/** Whether the master is only chosen once the program works. */
+export const isVictimOpen = ({ shape }: TopologySnapshot, { program, victim }: DrillChoice): boolean =>
+  shape === 'cluster' && program !== undefined && victim === undefined;
+
+/** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
+export const offeredFaults = (node: NodeSnapshot, topology: TopologySnapshot): Fault[] =>
+  possibleFaults(node, topology).toSorted((a, b) => Number(b === 'freeze') - Number(a === 'freeze'));
+
+/** Fits the other answers to the node: a program is only started for a master. @throws Failure */
+export function fitted(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
+  const node = victimOf(topology, choice);
+  const faults = offeredFaults(node, topology);
+  return {
+    ...choice,
+    fault: faults.find((one) => one === choice.fault) ?? faults[0] ?? choice.fault,
+    ...(observedRole(node) !== 'master' && { program: undefined, setback: undefined }),
+  };
+}

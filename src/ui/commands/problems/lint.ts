@@ -1,0 +1,195 @@
+/** The commands that check and fix a Compose project by its files. None of them needs an engine. */
+import { Uri, window, workspace } from 'vscode';
+import { lintDocument } from '../../../app/lint/lint-document';
+import type { ProjectLint } from '../../../app/lint/lint-project';
+import { isComposeName } from '../../../app/lint/project-of-file';
+import { afterPatch } from '../../../domain/compose/describe-start';
+import { briefCost, briefPatchCost } from '../../../domain/compose/lint/cautions';
+import { type LintFix, withReasons } from '../../../domain/compose/lint/lint-result';
+import type { PatchedFile } from '../../../domain/compose/next-start';
+import { Failure } from '../../../domain/failure';
+import { text } from '../../../domain/text';
+import { deepEqual } from '../../../domain/util/deep-equal';
+import { isRecord } from '../../../domain/util/json';
+import type { Command, CommandContext } from '../../command-context';
+import { CheckedProject } from '../../compose/checked-project';
+import { confirmCost, costsHere } from '../../compose/confirm-cost';
+import { isComposeDocument, unsavedAmong } from '../../compose/documents';
+import { editFiles, outdatedFix } from '../../compose/edit-files';
+import { closePreview, showPreview } from '../../compose/patch-preview';
+import { allowedFix, type OfferedEdit, whyWithheld } from '../../compose/quick-fixes';
+import { type RunningProject, runningProjects } from '../../compose/running-project';
+import { saveOffer } from '../../compose/save-together';
+import { asEdited } from '../../compose/text-changes';
+import { inRow, localize, t } from '../../localize';
+import { inform, offerCommand } from '../dialogs/inform';
+import { pickUnlessSingle } from '../dialogs/quick-pick';
+import { fixFilesCommand, repairOffers } from './fix-files';
+
+const STATUS_MS = 8000;
+
+/** Opens a Compose file, and reports its project's problems and what was not checked. */
+export const checkComposeCommand: Command = async (context, [wanted]) => {
+  const uri = await chooseFile(wanted);
+  const name = workspace.asRelativePath(uri);
+  const project = new CheckedProject(uri.fsPath, context.log);
+  const lint = lintOf(project);
+  const running = runningOf(context, project);
+  const reasons = project.problems.flatMap((problem) => {
+    const why = whyWithheld(project, running, problem);
+    return why ? [[problem.id, why] as const] : [];
+  });
+  if (!(wanted instanceof Uri)) await window.showTextDocument(uri, { preview: false });
+  const nameOf = (file: string): string => workspace.asRelativePath(file);
+  await context.showReport(
+    t('Check of {0}', name.replace(/.*[\\/]/, '')),
+    lintDocument(
+      name,
+      withReasons(lint.result, new Map(reasons)),
+      nameOf,
+      lint.upCommand(lint.choice.folder),
+    ),
+  );
+};
+
+/** Makes the edit that a code action has offered. Without one, it previews the fix of all problems. */
+export const fixComposeCommand: Command = async (context, [wanted, offered]) => {
+  if (isOffered(offered) && offered.kind === 'patch') {
+    const patch = context.nextStarts.of(offered.topologyId)?.patch;
+    if (patch && briefPatchCost(patch)) await confirmCost([afterPatch(patch)]);
+    return fixFilesCommand(context, [offered.topologyId, { agreed: offered.diff }]);
+  }
+  const uri = await chooseFile(wanted);
+  if (isOffered(offered)) return edit(context, uri.fsPath, offered);
+  const project = new CheckedProject(uri.fsPath, context.log);
+  lintOf(project);
+  const running = runningOf(context, project);
+  const patching = running.find(({ next }) => next.patch);
+  const fix = allowedFix(project, running, 'all');
+  if (patching && (!fix || patching.isCurrentIn(uri.fsPath)))
+    return fixFilesCommand(context, [patching.topologyId]);
+  if (!fix)
+    return inform(
+      context.log,
+      t('Nothing in {0} can be fixed automatically.', workspace.asRelativePath(uri)),
+      offerCommand(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
+    );
+  const { files, fixed } = fix;
+  const cautions = await costsHere(context, fix);
+  const apply = async (): Promise<void> => {
+    await edit(context, uri.fsPath, { kind: 'all', files }, { isCautioned: true });
+    await closePreview();
+  };
+  await showPreview({ files, reasons: fixed, cautions, apply });
+};
+
+const isOffered = (value: unknown): value is OfferedEdit => isRecord(value) && Array.isArray(value.files);
+
+const runningOf = ({ nextStarts }: CommandContext, project: CheckedProject): RunningProject[] =>
+  runningProjects(nextStarts).filter((one) => one.isOf(project));
+
+/** @throws Failure */
+function lintOf({ lint, failure, file }: CheckedProject): ProjectLint {
+  if (lint) return lint;
+  throw (
+    failure ??
+    new Failure(
+      text(
+        '{0} is only a part of a project, whose other files were not found',
+        workspace.asRelativePath(file),
+      ),
+    )
+  );
+}
+
+/** @throws Failure, Cancelled */
+async function chooseFile(wanted: unknown): Promise<Uri> {
+  if (wanted instanceof Uri && wanted.scheme === 'file') return wanted;
+  const active = window.activeTextEditor?.document;
+  if (active && isComposeDocument(active)) return active.uri;
+  const items = (await workspace.findFiles('**/*compose*.{yml,yaml}', '**/node_modules/**'))
+    .filter(({ scheme, path }) => scheme === 'file' && isComposeName(path.replace(/.*\//, '')))
+    .map((uri) => ({ label: workspace.asRelativePath(uri), uri }))
+    .sort((a, b) => a.label.localeCompare(b.label));
+  if (items.length === 0)
+    throw new Failure(text('There is no Compose file in this workspace'), {
+      next: text('Open one, and its Redis and Valkey services are checked.'),
+    });
+  return (await pickUnlessSingle(items, { placeHolder: t('Select a Compose file') })).uri;
+}
+
+const textsOf = (files: readonly PatchedFile[] = []): string[][] =>
+  files.map(({ path, before, after }) => [path, asEdited(before), asEdited(after)]);
+
+/** Works an edit out again: it also depends on files that it does not change. @throws Failure if it is another by now */
+function current(context: CommandContext, file: string, offered: OfferedEdit) {
+  const project = new CheckedProject(file, context.log);
+  const running = runningOf(context, project);
+  const problem = project.problems.find(({ id }) => 'problemId' in offered && id === offered.problemId);
+  const scope = offered.kind === 'all' || offered.kind === 'safe' ? offered.kind : problem;
+  if (!scope) throw outdatedFix();
+  const fix = offered.kind === 'accept' ? undefined : allowedFix(project, running, scope);
+  const files = offered.kind === 'accept' && problem ? project.accepting(problem) : fix?.files;
+  if (!files || !deepEqual(textsOf(files), textsOf(offered.files))) throw outdatedFix();
+  return { project, running, fix, files };
+}
+
+async function edit(
+  context: CommandContext,
+  file: string,
+  offered: OfferedEdit,
+  { isCautioned = false } = {},
+): Promise<void> {
+  let now = current(context, file, offered);
+  const saving = offered.kind === 'safe' ? offered.saving : undefined;
+  const isCostly = now.fix && briefCost(now.fix);
+  if (now.fix && isCostly && !isCautioned) {
+    await confirmCost(await costsHere(context, now.fix));
+    now = current(context, file, offered);
+  }
+  // Compose reads the saved files, and what they name may be a stranger's.
+  const mayConfirm = context.isTrusted?.() !== false && unsavedAmong(now.project.inputs).length === 0;
+  if (!('problemId' in offered) && !saving && now.fix && mayConfirm) {
+    await confirm(lintOf(now.project), now.fix);
+    now = current(context, file, offered);
+  }
+  const { project, running, fix, files } = now;
+  await editFiles(files, project.inputs, saving);
+  tellWhetherSaved(context, files, saving !== undefined);
+  if (!fix) return;
+  // Without a button, a notification shows only the start of its text.
+  if (fix.cautions.length > 0 && !isCautioned && !isCostly)
+    void window.showWarningMessage(fix.cautions.map(localize).join(' '), t('OK'));
+  const [repair] = running.flatMap(({ topologyId }) => repairOffers(context, topologyId, project.inputs));
+  if (repair)
+    inform(
+      context.log,
+      t('The fix takes effect at the next start. The running servers are not repaired yet.'),
+      repair,
+    );
+}
+
+function tellWhetherSaved({ log }: CommandContext, files: readonly PatchedFile[], isSaving: boolean): void {
+  const names = inRow(files.map(({ name }) => name));
+  const unsaved = unsavedAmong(files.map(({ path }) => path));
+  const pending = t('Changed {0}. Nothing is saved yet.', names);
+  if (unsaved.length === 0) inform(log, t('Changed and saved {0}.', names));
+  else if (isSaving) window.setStatusBarMessage(t('Applied safe Redis fixes to {0}.', names), STATUS_MS);
+  else if (unsaved.every((one) => one === window.activeTextEditor?.document))
+    window.setStatusBarMessage(pending, STATUS_MS);
+  else inform(log, pending, saveOffer(unsaved));
+}
+
+/** @throws Failure if Compose objects */
+async function confirm(lint: ProjectLint, fix: LintFix): Promise<void> {
+  const asking = lint.confirm(fix);
+  window.setStatusBarMessage(
+    `$(loading~spin) ${t('Compose is checking the fix…')}`,
+    Promise.allSettled([asking]),
+  );
+  const answer = await asking;
+  if (answer.kind === 'rejected')
+    throw new Failure(text('{0}, so nothing was changed', answer.objection), {
+      next: text('Fix the problems one at a time.'),
+    });
+}

@@ -1,0 +1,111 @@
+import { env, Uri, window } from 'vscode';
+import { exercisesOn, reportExercises } from '../../../app/exercise/exercise-report';
+import { type Document, markdownText } from '../../../app/reports/document';
+import { htmlText } from '../../../app/reports/exercise-html';
+import { explainTopology, reportTopology } from '../../../app/reports/report';
+import { topologyCapabilities } from '../../../domain/capabilities';
+import { EXERCISES } from '../../../domain/exercise/lessons';
+import { STEPS } from '../../../domain/exercise/progress';
+import { plainName } from '../../../domain/export/blueprint';
+import { Cancelled } from '../../../domain/failure';
+import type { TopologySnapshot } from '../../../domain/snapshot';
+import { text } from '../../../domain/text';
+import type { Exercise } from '../../../monitor/exercise-volumes';
+import type { Command, CommandContext } from '../../command-context';
+import { localize, t } from '../../localize';
+import { showMarkdown } from '../../show-markdown';
+import { exists, firstFolder, placeOf, writeChosenFile } from '../dialogs/chosen-files';
+import { pickTopology } from '../dialogs/pick';
+import { withNotificationProgress } from '../dialogs/progress';
+import { quickPick } from '../dialogs/quick-pick';
+import { mayWrite } from './repair';
+
+/** Shows the commands that would connect a topology's nodes by hand, and explains their configuration. */
+export const howBuilt: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, text('Select a topology'), 'removable');
+  const title = t('How {0} was built', topology.name);
+  const document = await withNotificationProgress(context.log, title, true, (operation) =>
+    explainTopology(context, topology.id, operation),
+  );
+  await context.showReport(title, document);
+};
+
+/** Saves a report as Markdown and opens it: on exercises, or on how a topology was built and, if it runs, its checks. */
+export const saveReport: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, text('Select a topology'), 'showable');
+  const exercises = await chooseExercises(context, topology);
+  const isRunning = topologyCapabilities(topology).includes('verifiable');
+  const writes =
+    topology.origin === 'created' ||
+    (isRunning && topology.origin === 'discovered' && (await mayWrite(topology)));
+  const title = exercises.length > 0 ? t('Exercise report') : t('Report on {0}', topology.name);
+  const shapes = new Set(exercises.map(({ progress }) => localize(EXERCISES[progress.shape].title)));
+  const name =
+    shapes.size > 0
+      ? [t('Redis exercise report'), ...shapes].join(' ').replaceAll(' ', '-').toLowerCase()
+      : `${plainName(topology.name)}-report`;
+  const target = await window.showSaveDialog({
+    title,
+    filters: { Markdown: ['md'] },
+    defaultUri: Uri.joinPath(firstFolder(), `${name}.md`),
+  });
+  if (!target) throw new Cancelled();
+  const document = await withNotificationProgress(context.log, title, true, async (operation) => {
+    if (exercises.length > 0) return reportExercises(context, exercises, operation);
+    if (!isRunning) return explainTopology(context, topology.id, operation);
+    return (await reportTopology(context, topology, writes, operation)).document;
+  });
+  await writeChosenFile(target, markdownText(document, localize), 0o644);
+  window.setStatusBarMessage(t('Saved {0}', placeOf(target)), 5000);
+  if (exercises.length > 0) await saveForPrinting(document, target);
+  await showMarkdown(target);
+};
+
+/** Writes the report as HTML beside its Markdown file. @throws Failure */
+async function saveForPrinting(document: Document, markdown: Uri): Promise<void> {
+  const file = markdown.with({ path: `${markdown.path.replace(/\.md$/i, '')}.html` });
+  // The save dialog has asked only about the Markdown file.
+  if (await exists(file)) {
+    const question = t('{0} already exists. Replace it?', placeOf(file));
+    if (!(await window.showWarningMessage(question, { modal: true }, t('Replace')))) return;
+  }
+  await writeChosenFile(file, htmlText(document, localize, env.language), 0o644);
+  void window.showInformationMessage(
+    t('To print the report or save it as a PDF, open {0} in a browser.', placeOf(file)),
+  );
+}
+
+/** The exercises to write up; none for a report on the topology itself. @throws Failure, Cancelled */
+async function chooseExercises(
+  context: CommandContext,
+  topology: TopologySnapshot,
+): Promise<readonly Exercise[]> {
+  const all = topology.origin === 'created' ? await exercisesOn(context) : [];
+  const own = all.find((one) => one.topology.id === topology.id);
+  if (!own) return [];
+  if (!topology.exercise) {
+    const kinds = [
+      { label: t('Configuration and checks'), isExercise: false },
+      { label: t('Exercise report'), isExercise: true },
+    ];
+    if (!(await quickPick(kinds, { placeHolder: t('Select a report') })).isExercise) return [];
+  }
+  if (all.length === 1) return all;
+  const ranked = [
+    own,
+    ...all.filter(({ progress }) => progress.done > 0).sort((a, b) => b.progress.done - a.progress.done),
+  ];
+  const items = all.map((exercise) => {
+    const { shape, done } = exercise.progress;
+    return {
+      label: localize(EXERCISES[shape].title),
+      description: `${exercise.topology.name} · ${done}/${STEPS[shape].length}`,
+      picked: exercise === ranked.find(({ progress }) => progress.shape === shape),
+      exercise,
+    };
+  });
+  const placeHolder = t('Select the exercises for the report');
+  const picked = await window.showQuickPick(items, { placeHolder, canPickMany: true, ignoreFocusOut: true });
+  if (!picked?.length) throw new Cancelled();
+  return all.filter((one) => picked.some(({ exercise }) => exercise === one));
+}

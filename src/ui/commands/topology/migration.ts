@@ -1,0 +1,153 @@
+import { window } from 'vscode';
+import { finishMigration, undoMigration } from '../../../app/migration/migration';
+import { proposeMoves, proposeReshard, type Resharded } from '../../../app/proposals/reshard';
+import { Failure } from '../../../domain/failure';
+import {
+  type MigrationResult,
+  type MoveMethod,
+  migrationEnd,
+  migrationLine,
+} from '../../../domain/migration/migration-progress';
+import { planMoveBack } from '../../../domain/migration/move-back';
+import { type Move, movesProblem } from '../../../domain/migration/moves';
+import type { OperationContext } from '../../../domain/operation-context';
+import type { TopologySnapshot } from '../../../domain/snapshot';
+import { type Text, text } from '../../../domain/text';
+import { observedRole } from '../../../domain/topology';
+import type { MoveForm } from '../../../protocol';
+import type { Command, CommandContext } from '../../command-context';
+import { localize, t } from '../../localize';
+import { isSelected } from '../../tree/selection';
+import { confirm, runWithProgress } from '../dialogs/confirm';
+import { chooseMigration, pickTopology } from '../dialogs/pick';
+import { FailedAfterAnswers, runCommand } from '../run-command';
+
+export const reshardCommand = moveForm('reshard', text('Select a cluster to reshard'));
+
+export const rebalanceCommand = moveForm('rebalance', text('Select a cluster to rebalance'));
+
+export const drainCommand = moveForm('drain', text('Select a cluster to drain a master in'));
+
+export const moveSlotOfKeyCommand = moveForm('moveSlot', text('Select the cluster that contains the key'));
+
+/**
+ * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked
+ * on a master, the form starts with it selected.
+ * @param which the question if the command was not invoked on a topology
+ */
+function moveForm(form: MoveForm, which: Text): Command {
+  return async (from, args) => {
+    const { context, topology } = await pickTopology(from, args, which, 'movable');
+    const node =
+      topology.nodes.find(({ id }) => id === args[0]) ??
+      topology.nodes.find((one) => isSelected(one.id) && observedRole(one) === 'master');
+    context.openDashboard(topology.id, { form, ...(node && { node: node.id }) });
+  };
+}
+
+/** Pauses a migration: keys being moved still arrive, but no further moves begin. */
+export const pauseMigrationCommand: Command = async (context, args) =>
+  context.migrations.pause(await chooseMigration(context, args, text('Select a migration to pause')));
+
+export const continueMigrationCommand: Command = async (context, args) =>
+  context.migrations.continue(await chooseMigration(context, args, text('Select a migration to continue')));
+
+/** Ends a migration as soon as no slot is open. */
+export const cancelMigrationCommand: Command = async (context, args) =>
+  context.migrations.cancel(await chooseMigration(context, args, text('Select a migration to cancel')));
+
+/** Moves every open slot on to its target. */
+export const finishMigrationCommand: Command = async (from, args) => {
+  const which = text('Select a cluster to finish its migration');
+  const { context, topology } = await pickTopology(from, args, which, 'unfinished');
+  await showMigration(context, topology, t('Finishing the migration in {0}', topology.name), (operation) =>
+    finishMigration(context, topology, operation),
+  );
+};
+
+/** Moves every open slot back to its source. */
+export const undoMigrationCommand: Command = async (from, args) => {
+  const which = text('Select a cluster to undo its migration');
+  const { context, topology } = await pickTopology(from, args, which, 'unfinished');
+  await showMigration(context, topology, t('Undoing the migration in {0}', topology.name), (operation) =>
+    undoMigration(context, topology, operation),
+  );
+};
+
+/** Gives every master of a cluster its share of the slots, including masters that have none, and shows the progress. */
+export async function rebalanceOnto(context: CommandContext, added: TopologySnapshot): Promise<void> {
+  try {
+    const topology = await context.monitor.query(added.id);
+    const { run } = proposeReshard(context, topology, { how: 'rebalance' });
+    await showMigration(context, topology, t('Rebalancing {0}', topology.name), run);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const what = text(
+      'The shard was added, but needs Rebalance… to get its share of the slots. {0}',
+      error.what,
+    );
+    // Trying the whole command again would add another shard.
+    throw new FailedAfterAnswers(new Failure(what, error), { retry: (again) => rebalanceOnto(again, added) });
+  }
+}
+
+/**
+ * Starts moving slots and returns. The notification and the dashboard show the progress.
+ * @throws Failure if the moves do not fit the cluster's current state
+ */
+export async function startMoving(
+  context: CommandContext,
+  topologyId: string,
+  moves: readonly Move[],
+  method: MoveMethod | undefined,
+): Promise<void> {
+  const topology = await context.monitor.query(topologyId);
+  const problem = movesProblem(topology, moves);
+  if (problem) throw new Failure(problem);
+  const { run } = proposeMoves(context, topology, moves, { method });
+  // Not awaited: `runCommand` reports every failure to the user and never throws.
+  void runCommand(context, 'redisTopologyLab.reshard', [topologyId], () =>
+    showMigration(context, topology, t('Moving slots in {0}', topology.name), run, { fromDashboard: true }),
+  );
+}
+
+/** More ranges would not fit in a dialog. */
+const SHOWN_RANGES = 6;
+
+/** Offers to return the slots of an earlier migration. Returns at once; failures are shown in a notification. */
+export function moveBack(context: CommandContext, topologyId: string, done: readonly Move[]): void {
+  void runCommand(context, 'redisTopologyLab.reshard', [topologyId], async () => {
+    const topology = await context.monitor.query(topologyId);
+    const moves = planMoveBack(topology, done);
+    const { lines } = proposeMoves(context, topology, moves, { shownRanges: SHOWN_RANGES });
+    const remarks = [text('The slots move with the keys that they contain now.')];
+    await confirm({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
+    await startMoving(context, topologyId, moves, undefined);
+  });
+}
+
+/**
+ * Runs a migration with a notification that shows its progress and can cancel it, even if no dashboard is open. The
+ * dashboard and the timeline record the outcome.
+ * @throws what `act` throws
+ */
+async function showMigration(
+  context: CommandContext,
+  topology: TopologySnapshot,
+  title: string,
+  act: (operation: OperationContext) => Promise<MigrationResult | Resharded>,
+  { fromDashboard = false } = {},
+): Promise<void> {
+  const { migrations } = context;
+  const result = await runWithProgress(context, title, (operation, report) => {
+    const end = migrations.onChange((id) => {
+      const progress = id === topology.id ? migrations.of(id) : undefined;
+      if (progress) report(migrationLine(progress));
+    });
+    return act(operation).finally(end);
+  });
+  // The activity has the outcome, in the place where the form was.
+  if (fromDashboard && result.remarks.length === 0) return;
+  const summary = 'summary' in result ? result.summary : migrationEnd(result, topology.nodes);
+  void window.showInformationMessage([summary, ...result.remarks].map(localize).join(' '));
+}

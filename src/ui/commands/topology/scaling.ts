@@ -1,0 +1,195 @@
+import { window } from 'vscode';
+import type { Proposal } from '../../../app/proposals/proposal';
+import {
+  type NamedAddition,
+  proposeAddition,
+  proposeNodeRemovals,
+  type Scaled,
+} from '../../../app/proposals/scaling';
+import { finishAddition, removeAddition } from '../../../app/scaling/scaling';
+import { canRemoveNodes } from '../../../domain/capabilities';
+import { Failure } from '../../../domain/failure';
+import { sentinelViews } from '../../../domain/health/node-health';
+import type { RemovalPlan } from '../../../domain/scaling/plan-removal';
+import { majorityOf, quorumRemarks } from '../../../domain/sizes';
+import { countSlots } from '../../../domain/slot-ranges';
+import type { JoiningNode, TopologySnapshot } from '../../../domain/snapshot';
+import { type Text, text } from '../../../domain/text';
+import { allTopologies, ensureListed } from '../../../monitor/known-topologies';
+import type { Command, CommandContext } from '../../command-context';
+import { inRow, localize, localizeAll, t } from '../../localize';
+import { isSelected, selectedFirst, selectedRow } from '../../tree/selection';
+import { askForReplica, askForShard } from '../../wizard/addition';
+import { confirm, confirmAndRun, runWithProgress } from '../dialogs/confirm';
+import { inform } from '../dialogs/inform';
+import { pickNodes, pickTopology } from '../dialogs/pick';
+import { withNotificationProgress } from '../dialogs/progress';
+import { pickUnlessSingle, quickPick } from '../dialogs/quick-pick';
+import { rebalanceOnto } from './migration';
+
+/** Adds a replica to a master. */
+export const addReplicaCommand: Command = async (from, args) => {
+  const which = text('Select a topology to add a replica to');
+  const { context, topology } = await pickTopology(from, args, which, 'replicable');
+  const now = await context.monitor.query(topology.id);
+  const proposal = await askForReplica(now, args[0] ?? selectedRow(), (wanted) =>
+    proposeAddition(context, now, wanted),
+  );
+  await add(context, now, proposal);
+};
+
+/** Adds a sentinel and recommends a quorum, which is then set on all sentinels. */
+export const addSentinelCommand: Command = async (from, args) => {
+  const which = text('Select a topology to add a sentinel to');
+  const { context, topology } = await pickTopology(from, args, which, 'watchable');
+  const now = await context.monitor.query(topology.id);
+  const quorum = await askQuorum(now);
+  await confirmAndAdd(context, now, { kind: 'sentinels', count: 1, quorum });
+};
+
+async function askQuorum(topology: TopologySnapshot): Promise<number> {
+  const sentinels = 1 + topology.nodes.filter((n) => n.intended === 'sentinel').length;
+  const [present] = sentinelViews(topology);
+  const kept = present?.view.quorum ?? majorityOf(sentinels);
+  const advised = majorityOf(sentinels);
+  if (kept === advised) return kept;
+  const items = [advised, kept].map((quorum) => ({
+    label: t('Quorum {0}', quorum),
+    description: quorum === advised ? t('recommended: a majority of {0} sentinels', sentinels) : t('current'),
+    detail: localizeAll(quorumRemarks(sentinels, quorum), '. '),
+    quorum,
+  }));
+  const picked = await quickPick(items, {
+    title: t('Add Sentinel to {0}', topology.name),
+    placeHolder: t('How many sentinels must agree that the master is down?'),
+  });
+  return picked.quorum;
+}
+
+/** The numbers of sentinels to offer; the first is the usual one. */
+const COUNTS = [3, 5, 1];
+
+/** Adds sentinels to a replication topology, which turns it into a Sentinel topology. */
+export const addSentinelsCommand: Command = async (from, args) => {
+  const which = text('Select a topology to add sentinels to');
+  const { context, topology } = await pickTopology(from, args, which, 'unwatched');
+  const items = COUNTS.map((count) => ({
+    label: count === 1 ? t('1 sentinel') : t('{0} sentinels', count),
+    description: t('quorum {0}', majorityOf(count)),
+    detail: localizeAll(quorumRemarks(count, majorityOf(count)), '. '),
+    count,
+  }));
+  const picked = await quickPick(items, {
+    title: t('Convert {0} to Sentinel', topology.name),
+    placeHolder: t('How many sentinels do you want to add?'),
+  });
+  await confirmAndAdd(context, topology, { kind: 'sentinels', count: picked.count });
+};
+
+/** Adds a master with replicas to a cluster and, if the user wants, moves its share of the slots to it. */
+export const addShardCommand: Command = async (from, args) => {
+  const which = text('Select a cluster to add a shard to');
+  const { context, topology } = await pickTopology(from, args, which, 'shardable');
+  const { answers, proposal } = await askForShard(topology, (wanted) =>
+    proposeAddition(context, topology, wanted),
+  );
+  await add(context, topology, proposal);
+  if (answers.rebalance) await rebalanceOnto(context, topology);
+};
+
+/** Finishes an addition that was interrupted because its window closed. */
+export const finishAdditionCommand: Command = async (from, args) => {
+  await ensureListed(from.monitor);
+  const [id] = args;
+  const unfinished = allTopologies(from.monitor).flatMap(({ topology }) =>
+    (topology.joining ?? []).map((node) => ({ topology, node })),
+  );
+  const [found] =
+    typeof id === 'string'
+      ? unfinished.filter(({ topology, node }) => topology.id === id || node.id === id)
+      : selectedFirst(unfinished, ({ node }) => isSelected(node.id));
+  if (!found) throw new Failure(text('There are no partly added nodes.'));
+  const { topology, node } = found;
+  const context = from.at(node.id);
+  const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
+    finishAddition(context, topology, node, operation),
+  );
+  if (remarks.length > 0) void window.showWarningMessage(remarks.map(localize).join(' '));
+};
+
+/** Removes a node from its topology, after showing the steps that prevent data loss. */
+export const removeNodeCommand: Command = async (from, args) => {
+  const [id] = args;
+  const joining = typeof id === 'string' ? from.monitor.store.findJoining(id) : undefined;
+  if (joining) return removeUnfinished(from, joining.topology, joining.node);
+  const which = text('Select a node to remove');
+  const { context, chosen } = await pickNodes(from, args, which, (one) => canRemoveNodes(one.topology));
+  const [{ node, topology }] = chosen;
+  const now = await context.monitor.query(topology.id);
+  const ways = proposeNodeRemovals(context, now, node.name, undefined);
+  const { way } = await pickUnlessSingle(
+    ways.map((way) => ({ label: label(way.plan), detail: localize(meaning(way.plan)), way })),
+    {
+      title: t('Remove {0}', node.name),
+      placeHolder: t('This node is a master. What do you want to do with its slots?'),
+    },
+  );
+  const { summary } = await confirmAndRun(context, way, t('Remove'), t('Removing {0}', node.name));
+  inform(context.log, localize(summary));
+};
+
+function label(plan: RemovalPlan): string {
+  switch (plan.way) {
+    case 'failover':
+      return t('Fail over to {0}', plan.successor?.name ?? '');
+    case 'repoint':
+      return t('Drain it, and attach its replicas to other masters');
+    case 'together':
+      return plan.leavers.length > 1 ? t('Drain it, and remove its replicas too') : t('Drain it');
+    case 'leave':
+      return t('Remove it');
+  }
+}
+
+function meaning(plan: RemovalPlan): Text {
+  if (plan.successor) return text('The shard stays, with one node fewer');
+  const slots = plan.moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
+  return text('{0} slots move to {1} masters, and the shard is removed', slots, plan.moves.length);
+}
+
+/** Removes the nodes of an interrupted addition, and makes the topology's members forget them if necessary. */
+async function removeUnfinished(
+  context: CommandContext,
+  topology: TopologySnapshot,
+  node: JoiningNode,
+): Promise<void> {
+  const partners = (topology.joining ?? []).filter((n) => n.addition === node.addition);
+  const names = inRow(partners.map((n) => n.name));
+  const why = text(
+    'Adding to {0} was never finished. The containers and volumes that were created for it will be removed.',
+    topology.name,
+  );
+  await confirm({ title: text('Remove {0}?', names), remarks: [why], lines: [] }, t('Remove'));
+  await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
+    removeAddition(context, topology, node.addition, operation),
+  );
+}
+
+async function confirmAndAdd(
+  context: CommandContext,
+  topology: TopologySnapshot,
+  wanted: NamedAddition,
+): Promise<void> {
+  const proposal = await proposeAddition(context, topology, wanted);
+  await confirm(proposal, t('Add'));
+  await add(context, topology, proposal);
+}
+
+async function add(
+  context: CommandContext,
+  { name }: TopologySnapshot,
+  { run }: Proposal<Scaled>,
+): Promise<void> {
+  const { summary } = await runWithProgress(context, t('Changing {0}', name), run);
+  inform(context.log, localize(summary));
+}

@@ -7,7 +7,11 @@ type Tests = readonly [engine: string, journeys?: string];
 const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['addresses|verify-by-address', 'addresses/', 'addresses'],
   ['apply|update-file', 'apply/ cli/apply cli/dry-run', 'apply update-file'],
-  ['backup|restore|seed|rdb|operations/snapshots', 'backup/ cli/seed data-safety/standing-still', 'saved-data'],
+  [
+    'backup|restore|seed|rdb|operations/snapshots',
+    'backup/ cli/seed data-safety/standing-still',
+    'saved-data',
+  ],
   ['cluster-check|recorder|run-check|monitor-parser|forwarder', 'cluster-check/', 'cluster-check'],
   ['compose|next-start|file-outcome|fix-files', 'compose/ update/compose', 'compose lint main-button'],
   ['lint', 'compose/ cli/mcp', 'lint'],

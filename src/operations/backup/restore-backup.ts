@@ -14,6 +14,7 @@ import { refuseLoss } from '../../domain/loss';
 import { LockLost, NEVER, type OperationContext } from '../../domain/operation-context';
 import { randomPassword } from '../../domain/secrets';
 import { type Text, text } from '../../domain/text';
+import { SENDER_KEY } from '../../domain/traffic/sample-traffic';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { choosePorts } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';
@@ -60,7 +61,7 @@ export function restoreBackup(
   loadFromBytes = LOAD_FROM_BYTES,
 ): Promise<Restored> {
   return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes) => {
-    await stopTrafficForRestore(plan.to, operation);
+    await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
     const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
     const replaced = await withStagedSnapshots(monitor, plan, loadFromBytes, operation, (staged) =>
       replaceSafely(monitor, { source: backup.name, creator }, plan, staged, operation),

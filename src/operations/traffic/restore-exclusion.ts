@@ -10,7 +10,6 @@ import {
 } from '../../domain/traffic/sample-traffic';
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
-import type { RestoreTarget } from '../backup/restore-target';
 import { rest } from '../nodes/wait';
 import type { KeyRouter } from './key-router';
 
@@ -36,10 +35,13 @@ export async function refuseDuringRestore(router: KeyRouter): Promise<void> {
 /**
  * Stops the sample traffic of any window, so that a restore does not blame differences on other clients. A sender that
  * does not react is no reason to fail, because its writes change no data.
+ * @param connection to the master that has `SENDER_KEY`
  * @throws NoRoute, NoReply, Cancelled
  */
-export async function stopTrafficForRestore(to: RestoreTarget, operation: OperationContext): Promise<void> {
-  const { connection } = to.ownerOf(Buffer.from(SENDER_KEY));
+export async function stopTrafficForRestore(
+  connection: NodeConnection,
+  operation: OperationContext,
+): Promise<void> {
   const end = performance.now() + STOP_MS;
   while (performance.now() < end && (await hasClient(connection, SAMPLE_CLIENT))) {
     operation.step(text('Stopping the sample traffic'));

@@ -22,28 +22,24 @@ function importsOfParts(root: string) {
   return imports;
 }
 
-test('no two folders or loose files of the domain import each other, directly or through others', () => {
-  const imports = importsOfParts('src/domain');
-  expect(imports.get('findings')?.has('diagnosis')).toBe(true);
-  const finished = new Set<string>();
-  const cycles: string[][] = [];
-  const visit = (part: string, path: readonly { from: string; example: string }[]) => {
-    const start = path.findIndex(({ from }) => from === part);
-    if (start >= 0) cycles.push(path.slice(start).map(({ example }) => example));
-    if (start >= 0 || finished.has(part)) return;
-    for (const [next, example] of imports.get(part) ?? []) visit(next, [...path, { from: part, example }]);
-    finished.add(part);
-  };
-  for (const part of imports.keys()) visit(part, []);
-  expect(cycles, 'Move what is shared into a folder below its users').toEqual([]);
-});
-
-test.each(['keys', 'holds'])('operations/%s is below all of its users', (folder) => {
-  const imports = importsOfParts('src/operations');
-  const users = [...imports].filter(([, used]) => used.has(folder)).map(([part]) => part);
-  expect(users).toContain('failover');
-  // A set visits what is added to it meanwhile.
-  const below = new Set(imports.get(folder)?.keys());
-  for (const part of below) for (const next of imports.get(part)?.keys() ?? []) below.add(next);
-  expect(users.filter((part) => below.has(part))).toEqual([]);
-});
+test.each([
+  ['domain', 'findings', 'diagnosis'],
+  ['operations', 'failover', 'keys'],
+])(
+  'no two folders or loose files of %s import each other, directly or through others',
+  (layer, user, used) => {
+    const imports = importsOfParts(`src/${layer}`);
+    expect(imports.get(user)?.has(used)).toBe(true);
+    const finished = new Set<string>();
+    const cycles: string[][] = [];
+    const visit = (part: string, path: readonly { from: string; example: string }[]) => {
+      const start = path.findIndex(({ from }) => from === part);
+      if (start >= 0) cycles.push(path.slice(start).map(({ example }) => example));
+      if (start >= 0 || finished.has(part)) return;
+      for (const [next, example] of imports.get(part) ?? []) visit(next, [...path, { from: part, example }]);
+      finished.add(part);
+    };
+    for (const part of imports.keys()) visit(part, []);
+    expect(cycles, 'Move what is shared into a folder below its users').toEqual([]);
+  },
+);

@@ -2,7 +2,7 @@ import type { ContainerRow } from '../docker/containers/container-row';
 import { listAllContainers, listTopologyContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
-import { LABEL, readTopologyLabels, type TopologyLabels } from '../docker/labels';
+import { LABEL } from '../docker/labels';
 import { listTopologyNetworks } from '../docker/networks/networks';
 import { markStranded } from '../docker/networks/shared-network';
 import { appliedRecordsIn } from '../docker/records/applied-records';
@@ -16,15 +16,15 @@ import {
   withLabel,
 } from '../docker/volumes/volumes';
 import type { AppliedRecord } from '../domain/apply/applied-record';
-import { type InterruptedDrill, readDrillRecord } from '../domain/drill/interrupted-drill';
 import { errorMessage } from '../domain/failure';
 import type { Log } from '../domain/log';
 import type { TopologySnapshot } from '../domain/snapshot';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
 import type { Discovery } from './discovery/discovery';
+import { interruptedDrills, liveDrills } from './drill-containers';
 import { readExercises } from './exercise-volumes';
-import { findGaps, type Gaps, listRemains, type Remains } from './missing-parts';
+import { KnownRemains } from './known-remains';
 import type { Store } from './store';
 import { topologiesOf } from './topologies-from-labels';
 import { WorkInProgress } from './work-in-progress';
@@ -43,12 +43,6 @@ interface ListingOptions {
 
 /** Events arrive in bursts. All that arrive within this time share one listing. ms */
 const SETTLE_MS = 40;
-
-/** A topology with neither containers nor data is shown only after it has been in that state for this long, ms. */
-const BARE_MS = 3000;
-
-/** A volume that is removed with its container is gone within this time, ms. */
-const FOLLOW_MS = 1000;
 
 /** How soon to list again if containers known to have exited are still listed as running, ms. */
 const BEHIND_MS = 200;
@@ -70,8 +64,6 @@ const EXAMINED_WITHIN_MS = 1500;
 
 type Rows = readonly ContainerRow[];
 
-const NO_REMAINS: Remains = { networks: [], volumes: [] };
-
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
   readonly #options: ListingOptions;
@@ -79,19 +71,15 @@ export class Listing {
   /** Ids of topologies and additions that this window has abandoned. */
   readonly #failed = new Set<string>();
   readonly #work: WorkInProgress;
+  readonly #remains: KnownRemains;
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
-  #remains: Remains = NO_REMAINS;
-  /** The volumes of nodes that had no container in the last listing. */
-  #leftVolumes: readonly string[] = [];
   #applied: ReadonlyMap<string, AppliedRecord> = new Map();
   #restores: readonly RestoreRecord[] = [];
   /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
   #areVolumesDue = true;
   /** Whether the next listing has to look for the topologies of runs, even if no container suggests that there are any. */
   #mayHaveTemporary = true;
-  /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
-  readonly #bareSince = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
   /** When the timer fires, ms since 1970. */
   #due = Number.POSITIVE_INFINITY;
@@ -108,6 +96,7 @@ export class Listing {
     this.#options = options;
     this.#marks = new CompletionMarks(options.log);
     this.#work = new WorkInProgress(options.log);
+    this.#remains = new KnownRemains(this.#marks.making, options.now, (afterMs) => this.soon(afterMs));
   }
 
   /** Sets the engine to list. Undefined for none, which also drops everything known. */
@@ -118,7 +107,7 @@ export class Listing {
     this.#engine = engine;
     this.#marks.clear();
     this.#exits.clear();
-    this.#remains = NO_REMAINS;
+    this.#remains.clear();
     this.#areVolumesDue = true;
     this.#options.discovery.use(engine);
   }
@@ -203,7 +192,7 @@ export class Listing {
     const engine = this.#engine;
     if (!engine) return;
     const networks = await listTopologyNetworks(engine);
-    if (this.#engine === engine) this.#remains = { ...this.#remains, networks };
+    if (this.#engine === engine) this.#remains.update({ networks });
     this.#curious ||= mayAsk;
     this.#mayHaveTemporary = true;
     this.#areVolumesDue = true;
@@ -273,7 +262,7 @@ export class Listing {
       this.#marks.retryMissing();
     await this.#marks.read(engine, listed);
     await readExercises(listVolumes, store, listed);
-    const gaps = await this.#findGaps(engine, listed);
+    const gaps = await this.#remains.findGaps(engine, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
     discovery.look(discovery.enabled ? rows : [], this.#curious || isLookedAt());
@@ -290,7 +279,7 @@ export class Listing {
       engine: engine.id,
       unseenMachines: engine.absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
-      remains: this.#bareRemains(listed, gaps),
+      remains: this.#remains.withoutContainers(listed, gaps),
       gaps,
       applied: this.#applied,
       temporary,
@@ -320,7 +309,7 @@ export class Listing {
     if (this.#engine !== engine) return volumes;
     const { saved, unfinished } = backupsIn(all);
     this.#options.store.setSaved(saved, unfinished.length > 0);
-    this.#remains = { ...this.#remains, volumes };
+    this.#remains.update({ volumes });
     this.#applied = appliedRecordsIn(all);
     this.#restores = restoreRecordsIn(all);
     return volumes;
@@ -338,50 +327,6 @@ export class Listing {
     return found;
   }
 
-  /**
-   * What was removed from topologies. If anything seems to be, the networks and volumes are read again: they may be
-   * about to follow their containers, or be newer than the last full listing.
-   */
-  async #findGaps(engine: Engine, rows: Rows): Promise<Map<string, Gaps>> {
-    const seesAll = engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
-    const find = () => {
-      const gaps = findGaps(rows, this.#remains, seesAll);
-      for (const id of this.#marks.making) gaps.delete(id);
-      return gaps;
-    };
-    if (find().size > 0 || this.#bare(rows).length > 0) this.#remains = await listRemains(engine);
-    const gaps = find();
-    // The removal of a volume causes no listing.
-    const volumes = [...gaps.values()].flatMap((one) => one.volumes.map(({ volume }) => volume));
-    if (volumes.some((volume) => !this.#leftVolumes.includes(volume))) this.soon(FOLLOW_MS);
-    this.#leftVolumes = volumes;
-    return gaps;
-  }
-
-  /** The labels of the networks and volumes whose topologies have no containers. */
-  #bare(rows: Rows): TopologyLabels[] {
-    const alive = new Set(rows.map((r) => r.labels?.topology));
-    const old = this.#remains.networks.filter((n) => this.#options.now() - n.createdAt > YOUNG_MS);
-    return [...old, ...this.#remains.volumes]
-      .flatMap(({ labels }) => readTopologyLabels(labels) ?? [])
-      .filter(({ topology }) => !alive.has(topology) && !this.#marks.making.has(topology));
-  }
-
-  /** Remains of topologies without containers: at once if they may hold data, otherwise after a while. */
-  #bareRemains(rows: Rows, gaps: ReadonlyMap<string, Gaps>): TopologyLabels[] {
-    const bare = this.#bare(rows);
-    const now = Date.now();
-    for (const id of [...this.#bareSince.keys()]) {
-      if (!bare.some((r) => r.topology === id)) this.#bareSince.delete(id);
-    }
-    for (const { topology } of bare) if (!this.#bareSince.has(topology)) this.#bareSince.set(topology, now);
-    const lasting = bare.filter(
-      ({ topology }) => gaps.has(topology) || now - (this.#bareSince.get(topology) ?? now) >= BARE_MS,
-    );
-    if (lasting.length < bare.length) this.soon(BARE_MS);
-    return lasting;
-  }
-
   /** Whether another window is creating a topology or adding nodes to it. */
   #isElsewhere({ id, state, joining }: TopologySnapshot): boolean {
     if (state === 'creating' && !this.#marks.making.has(id)) return true;
@@ -395,24 +340,3 @@ function withRestore(
 ): TopologySnapshot {
   return unfinishedRestore || topology.unfinishedRestore ? { ...topology, unfinishedRestore } : topology;
 }
-
-/**
- * The container with a drill's record exits by itself, with code 0, when the drill's window is gone. When it is removed
- * normally, it is killed instead.
- */
-const interruptedDrills = (rows: Rows): InterruptedDrill[] =>
-  rows.flatMap(({ facts, rawLabels }) => {
-    const isOrphan = facts.state === 'exited' && /^Exited \(0\)/.test(facts.status);
-    const record = isOrphan ? readDrillRecord(rawLabels[LABEL.drill]) : undefined;
-    return record ? [{ ...record, id: facts.id }] : [];
-  });
-
-/** That container runs for as long as its drill does. */
-const liveDrills = (rows: Rows): InterruptedDrill[] =>
-  rows.flatMap(({ facts, rawLabels }) => {
-    const record = facts.state === 'running' ? readDrillRecord(rawLabels[LABEL.drill]) : undefined;
-    return record ? [{ ...record, id: facts.id }] : [];
-  });
-
-/** A newer network may belong to a topology whose containers are about to be created. ms */
-const YOUNG_MS = 60_000;

@@ -1,22 +1,23 @@
 import { cpuUsage, inspectContainer } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
-import { readFile } from '../docker/files/files';
 import { startsWithIn } from '../domain/diagnosis/owners-choice';
 import { errorMessage } from '../domain/failure';
 import { foreignSentinels } from '../domain/findings/sentinel/foreign-sentinels';
 import { parseLog } from '../domain/logs/parse-log';
-import type { ErrorCounts, NodeEvidence, StrandedKeys } from '../domain/observed/evidence';
+import type { NodeEvidence, StrandedKeys } from '../domain/observed/evidence';
 import { settingsIn } from '../domain/observed/evidence';
-import { readSentinelFile } from '../domain/parse/sentinel';
-import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
+import type { NodeSnapshot } from '../domain/snapshot';
 import { sourceCan } from '../domain/sources';
 import { holdsIn } from '../domain/take-down/records';
 import { containerOf, observedRole, selfPeer, serversBeside } from '../domain/topology';
-import { passwordFingerprint } from '../redis/query-access';
 import { isMeantAsMaster, mayBeByChoice } from './choice-evidence';
 import { clientEvidence } from './client-evidence';
-import { certificateEvidence, containerEvidence, modulesEvidence } from './container-evidence';
-import { directivesIn } from './discovery/configuration';
+import {
+  certificateEvidence,
+  containerEvidence,
+  type Inspected,
+  modulesEvidence,
+} from './container-evidence';
 import { readStartup } from './discovery/startup';
 import type { EvidenceRound } from './evidence-round';
 import { leftContainerOf } from './left-containers';
@@ -24,7 +25,20 @@ import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log
 import { lookupEvidence } from './lookup-evidence';
 import { otherServer, serversNear, unreadConfig } from './mount-evidence';
 import { portsSearchMisses } from './search-evidence';
-import { probeWrites, serverEvidence, strandedKeysOf } from './server-evidence';
+import { pathInCommand, sentinelFile, sharesSentinelId } from './sentinel-evidence';
+import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
+
+/** Makes a failed question leave out its own piece of evidence, and no other. */
+function tryingFor(node: NodeSnapshot, round: EvidenceRound) {
+  return async <T>(what: string, asking: () => Promise<T>): Promise<T | undefined> => {
+    try {
+      return await asking();
+    } catch (error) {
+      round.log.debug(`evidence of ${node.name}, ${what}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  };
+}
 
 /**
  * Gathers the evidence that findings need about one node. Whatever is not available is omitted, and the cause is
@@ -35,14 +49,7 @@ export async function gatherEvidence(
   before: NodeEvidence | undefined,
   round: EvidenceRound,
 ): Promise<NodeEvidence> {
-  const trying = async <T>(what: string, asking: () => Promise<T>): Promise<T | undefined> => {
-    try {
-      return await asking();
-    } catch (error) {
-      round.log.debug(`evidence of ${node.name}, ${what}: ${errorMessage(error)}`);
-      return undefined;
-    }
-  };
+  const trying = tryingFor(node, round);
   const { engine } = round;
   const isMaster = observedRole(node) === 'master';
   const mayProbe = sourceCan(round.topology, 'probe');
@@ -66,18 +73,10 @@ export async function gatherEvidence(
   const client = await trying('client', () =>
     clientEvidence(node, { ...round, target: round.targetTo(node.id), settings: server?.evidence.settings }),
   );
-  const newErrors = risen(server?.evidence.errors, before?.errors);
+  const newErrors = risenErrors(server?.evidence.errors, before?.errors);
   if (!engine) {
     const told = { at: round.now(), ...server?.evidence, newErrors, writesPaused, strandedKeys, client };
-    const examined = { ...node, evidence: told };
-    const { outputOf } = round;
-    const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
-    if (!outputOf || !node.pod || hasNoOutput || !needsLog(examined, round.topology)) return told;
-    const output = await trying('log', () => outputOf(node.id));
-    return {
-      ...told,
-      ...(output === undefined ? { isLogUnreadable: true } : logEvidence(examined, parseLog(output), [])),
-    };
+    return { ...told, ...(await podLogEvidence({ ...node, evidence: told }, round)) };
   }
   const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
   const startup =
@@ -139,18 +138,33 @@ export async function gatherEvidence(
         lookupEvidence(engine, { ...node, evidence: basics }, inspected, round.topology, before?.lookup),
       )),
   };
-  const examined = { ...node, evidence };
-  if (!needsLog(examined, round.topology)) return evidence;
+  return { ...evidence, ...(await containerLogEvidence(engine, { ...node, evidence }, inspected, round)) };
+}
+
+async function podLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<Partial<NodeEvidence>> {
+  const { outputOf } = round;
+  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
+  if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
+  const output = await tryingFor(node, round)('log', () => outputOf(node.id));
+  return output === undefined ? { isLogUnreadable: true } : logEvidence(node, parseLog(output), []);
+}
+
+async function containerLogEvidence(
+  engine: Engine,
+  node: NodeSnapshot,
+  inspected: Inspected | undefined,
+  round: EvidenceRound,
+): Promise<Partial<NodeEvidence>> {
+  if (!needsLog(node, round.topology)) return {};
   // If the engine could not start the container, the log is from an earlier run.
   const [startError] = parseLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
-  if (startError) return { ...evidence, fatalLine: startError.message };
+  if (startError) return { fatalLine: startError.message };
+  const trying = tryingFor(node, round);
   const [output, file = []] = await Promise.all([
     trying('log', () => readOutput(engine, node)),
-    trying('log file', () => readLogFile(engine, examined, inspected?.Config.WorkingDir ?? '')),
+    trying('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
   ]);
-  return output
-    ? { ...evidence, ...logEvidence(examined, output, file) }
-    : { ...evidence, isLogUnreadable: true };
+  return output ? logEvidence(node, output, file) : { isLogUnreadable: true };
 }
 
 /** A sentinel that monitors several masters is a node of several topologies. */
@@ -159,40 +173,6 @@ const otherNodes = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
     ({ container, port }) =>
       !topology.nodes.some((own) => own.container?.id === container?.id && own.port === port),
   );
-
-/** Each connection of our own sends one PING before it logs in. */
-const OWN_ERRORS = 2;
-
-function risen(now: ErrorCounts | undefined, before: ErrorCounts | undefined): ErrorCounts | undefined {
-  if (!now || !before) return undefined;
-  const rises = Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)] as const);
-  return Object.fromEntries(
-    rises.filter(([name, rise]) => rise > (name === 'errorstat_NOAUTH' ? OWN_ERRORS : 0)),
-  );
-}
-
-async function sentinelFile(
-  engine: Engine,
-  node: NodeSnapshot,
-  path: string,
-): Promise<Pick<NodeEvidence, 'file' | 'settings'>> {
-  const content = (await readFile(engine, containerOf(node).id, path))?.toString('utf8');
-  if (content === undefined) return {};
-  return {
-    file: readSentinelFile(path, content, passwordFingerprint),
-    settings: settingsIn(directivesIn(content)),
-  };
-}
-
-const sharesSentinelId = ({ id, answer: own }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  own.kind === 'sentinel' &&
-  nodes.some(
-    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === own.myId,
-  );
-
-/** The configuration file in a sentinel's command, for sentinels that do not respond. */
-const pathInCommand = (args: readonly string[] | undefined): string | undefined =>
-  args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
 
 const isSilent = ({ container, answer }: NodeSnapshot): boolean =>
   container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';

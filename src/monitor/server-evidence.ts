@@ -5,6 +5,7 @@ import { errorMessage } from '../domain/failure';
 import type {
   ConfigEvidence,
   Counters,
+  ErrorCounts,
   MisannouncedEvidence,
   NodeEvidence,
   StrandedKeys,
@@ -178,4 +179,18 @@ export async function strandedKeysOf(
   const known = before?.strandedKeys;
   if (isRoutine && known?.kind === 'none' && openSlots(topology).length > 0) return known;
   return askStrandedKeys(await connectionTo(node.id));
+}
+
+/** Each connection of our own sends one PING before it logs in. */
+const OWN_ERRORS = 2;
+
+export function risenErrors(
+  now: ErrorCounts | undefined,
+  before: ErrorCounts | undefined,
+): ErrorCounts | undefined {
+  if (!now || !before) return undefined;
+  const rises = Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)] as const);
+  return Object.fromEntries(
+    rises.filter(([name, rise]) => rise > (name === 'errorstat_NOAUTH' ? OWN_ERRORS : 0)),
+  );
 }

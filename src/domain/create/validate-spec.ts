@@ -11,7 +11,7 @@ export interface SpecProblem {
 }
 
 /** Each node costs a connection and CPU time in every polling round: 1,000 would keep the extension host busy. */
-const MAX_NODES = 100;
+export const MAX_NODES = 100;
 
 /** In bytes, more would not be exact in JavaScript, and would finally overflow in the server. */
 export const MAX_MEGABYTES = 2 ** 33 - 1;

@@ -1,5 +1,6 @@
 import { placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
+import { MAX_NODES } from '../create/validate-spec';
 import type { FailoverStep } from '../failover/failover-plan';
 import { failingOver } from '../failover/plan-failover';
 import { monitoredName } from '../health/node-health';
@@ -53,8 +54,6 @@ interface NoAddition {
   readonly kind: 'cannot';
   readonly why: Text;
 }
-
-const MAX_NODES = 100;
 
 /** Why this addition is not possible right now; undefined if it is. */
 export function additionObstacle(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {

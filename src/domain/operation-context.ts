@@ -17,8 +17,8 @@ export interface OperationContext {
   readonly withLock?: (<T>(act: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse (see loss.ts). */
   readonly acceptLoss?: boolean | undefined;
-  /** Is told, instead of the user, what was kept on the side: a topology that a run has left, or a node's data. */
-  readonly onKept?: ((what: Text) => void) | undefined;
+  /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
+  readonly onRemark?: ((what: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
   readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;
 }

@@ -36,23 +36,27 @@ export async function waitReady(
   await waitForPorts(monitor, topology.id, operation);
 }
 
+interface BringUpOptions {
+  /** Identifies the topology file that requests the topology. */
+  readonly file?: string;
+  /** The one that applications log in with; generated if omitted. */
+  readonly password?: string | undefined;
+  /** Only for a new topology; for an existing one, its files are not even read. */
+  readonly seed?: Seed | undefined;
+  /** False if the user gave only a name: an interrupted creation then begins again with its own spec. */
+  readonly isDescribed?: boolean | undefined;
+}
+
 /**
  * Makes sure that the topology described by a spec is running and ready: creates it, or starts its
  * stopped nodes if it exists.
- * @param file identifies the topology file that requests it
- * @param password the one that applications log in with; generated if omitted
- * @param seed only for a new topology; for an existing one, its files are not even read
- * @param isDescribed false if the user gave only a name: an interrupted creation then begins again with its own spec
  * @throws Failure, Cancelled
  */
 export async function bringUp(
   app: Application,
   spec: Spec,
   operation: OperationContext,
-  file: string,
-  password?: string,
-  seed?: Seed,
-  isDescribed = true,
+  { file = '', password, seed, isDescribed = true }: BringUpOptions = {},
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
@@ -62,15 +66,9 @@ export async function bringUp(
     const wanted = isDescribed || !there?.spec ? spec : undefined;
     const attempt = { spec: wanted, file, password, prepareSeed: () => prepareSeed(app, seed) };
     if (there && (await createAgain(monitor, there, own, attempt))) return { id: there.id, made: true };
-    const { remarks = [], ...brought } = await bring(
-      monitor,
-      spec,
-      secretsFor(spec, password),
-      own,
-      file,
-      loadData,
-    );
-    for (const { what } of remarks) (operation.onKept ?? app.notify)(what);
+    const secrets = secretsFor(spec, password);
+    const { remarks = [], ...brought } = await bring(monitor, spec, own, { secrets, file, loadData });
+    for (const { what } of remarks) (operation.onRemark ?? app.notify)(what);
     return brought;
   };
   // A new topology needs no lock: nobody else knows it yet.

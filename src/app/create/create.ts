@@ -128,16 +128,16 @@ export async function removeTopology(
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
-  // That it was first taken away from the runs matters only if it stays.
-  const kept: Text[] = [];
+  // A remark such as “it is now kept after its run” is true only if the removal fails.
+  const remarks: Text[] = [];
   try {
     const shown = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
-    const onKept = (what: Text): void => void kept.push(what);
-    await runOperation(app, topology, shown, { ...operation, onKept }, (own) =>
+    const onRemark = (what: Text): void => void remarks.push(what);
+    await runOperation(app, topology, shown, { ...operation, onRemark }, (own) =>
       remove(app.monitor, topology.id, own),
     );
   } catch (error) {
-    for (const what of kept) (operation.onKept ?? app.notify)(what);
+    for (const what of remarks) (operation.onRemark ?? app.notify)(what);
     if (error instanceof PartlyRemoved) removeRestLater(app, topology);
     throw error;
   }

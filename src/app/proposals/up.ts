@@ -34,7 +34,7 @@ export async function proposeUp(
   const { spec, asked, mark = '', password, seed } = request;
   const isDescribed = mark !== '' || asked === undefined || Object.keys(asked).length > 0;
   const bring = (operation: OperationContext) =>
-    bringUp(app, spec, operation, mark, password, seed, isDescribed);
+    bringUp(app, spec, operation, { file: mark, password, seed, isDescribed });
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
   if (!present) {

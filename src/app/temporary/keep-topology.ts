@@ -39,7 +39,7 @@ export async function keepTopology(
       await removeMarks(engine, id);
       await removePin(engine, id);
       await lease.prove();
-      (operation.onKept ?? notify)(what);
+      (operation.onRemark ?? notify)(what);
       timeline.note(id, { severity: 'info', what, nodes: [] });
     }
   } finally {

@@ -88,20 +88,20 @@ export function changingTool<Name extends ToolName>(
     },
     async act(app, given, operation, decide, translate) {
       const { input, notes } = readInput(name, given);
-      const kept: Text[] = [];
+      const remarks: Text[] = [];
       const own = {
         ...operation,
         acceptLoss: acceptsLoss(input),
-        onKept: (what: Text) => void kept.push(what),
+        onRemark: (what: Text) => void remarks.push(what),
       };
       const done = await plans
         .take(input)
         .run({ operation: own, decide, translate })
         .catch((error: unknown) => {
-          for (const what of kept) app.notify(what);
+          for (const what of remarks) app.notify(what);
           throw error;
         });
-      const lines = [...done, ...kept, ...notes];
+      const lines = [...done, ...remarks, ...notes];
       return lines.map((line) => (typeof line === 'string' ? line : render(line, translate))).join('\n');
     },
   };

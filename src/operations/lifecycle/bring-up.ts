@@ -32,20 +32,24 @@ import { resumeSentinels } from './resume-sentinels';
 /** Restarted servers load their data, and replicas reconnect. In ms. */
 const READY_MS = 60_000;
 
+interface BringUpOptions {
+  /** For a new topology; an existing one keeps its own. */
+  readonly secrets: Secrets;
+  /** Identifies the topology file that asks for it. */
+  readonly file: string;
+  readonly loadData: LoadData | undefined;
+}
+
 /**
  * Makes sure that a topology exists and is ready: creates it if there is none with its name, otherwise creates what was
  * removed from it, starts stopped nodes and waits until all checks pass. An existing topology is not changed to match the spec.
- * @param secrets for a new topology; an existing one keeps its own
- * @param file identifies the topology file that asks for it
  * @throws Failure, Cancelled
  */
 export async function bringUp(
   monitor: Provisioner,
   spec: Spec,
-  secrets: Secrets,
   operation: OperationContext,
-  file: string,
-  loadData?: LoadData,
+  { secrets, file, loadData }: BringUpOptions,
 ): Promise<{ id: string; made: boolean; remarks?: readonly Remark[] }> {
   const engine = await monitor.connect();
   await monitor.relist();

@@ -239,7 +239,7 @@ testRows<[string, () => string]>([
 
 test('a seed with an empty appendonlydir gives the keys of its snapshot', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
-  const { id } = await bringUp(fixture.app, spec, work(), '', undefined, { paths: [mixed(original, blank)] });
+  const { id } = await bringUp(fixture.app, spec, work(), { seed: { paths: [mixed(original, blank)] } });
   fixture.adopt(id);
   expect(await fixture.run(fixture.master(id), 'DBSIZE')).toBe(100);
 });
@@ -301,7 +301,7 @@ test('files that overlap are not taken for shards', async () => {
 
 test('a data folder seeds a cluster', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 });
-  const { id } = await bringUp(fixture.app, spec, work(), '', undefined, { paths: [original] });
+  const { id } = await bringUp(fixture.app, spec, work(), { seed: { paths: [original] } });
   fixture.adopt(id);
   const sizes = await Promise.all(
     (await pollTopology(fixture.monitor, id))?.nodes.map((n) => fixture.run(n, 'DBSIZE')) ?? [],

@@ -23,17 +23,17 @@ testRows<['password' | 'users', string]>([
   'a password with any characters survives a failover and a restart: %s, %s',
   async (auth, image) => {
     const spec = await fixture.spec('sentinel', image, { auth, replicas: 1 });
-    const { id } = await bringUp(fixture.app, spec, work(), '', PASSWORD);
+    const { id } = await bringUp(fixture.app, spec, work(), { password: PASSWORD });
     fixture.adopt(id);
     await pollTopology(fixture.monitor, id);
     // Every server rewrites its configuration file.
     await runFailover(fixture.monitor, id, undefined, work());
     await fixture.stopAll(id);
     fixture.monitor.credentials.forget(id);
-    await expect(bringUp(fixture.app, spec, work(), '', 'another')).rejects.toThrow(
+    await expect(bringUp(fixture.app, spec, work(), { password: 'another' })).rejects.toThrow(
       'does not have this password',
     );
-    await bringUp(fixture.app, spec, work(), '', PASSWORD);
+    await bringUp(fixture.app, spec, work(), { password: PASSWORD });
     await fixture.expectHealthy(id);
 
     const client = new Redis(

@@ -99,7 +99,7 @@ async function kill({ id }: NodeSnapshot): Promise<void> {
 
 /** As `up NAME` does, which knows nothing but the name. */
 const up = ({ name }: TopologySnapshot) =>
-  bringUp(fixture.app, defaultSpec('replication', name, 'redis:8'), work(), '');
+  bringUp(fixture.app, defaultSpec('replication', name, 'redis:8'), work());
 
 /** How a process that has never seen the topology lists it. */
 async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
@@ -268,7 +268,7 @@ test('a rebuild that was canceled halfway is finished by the next', async () => 
   await pruneContainers(t.id);
   await pruneNetwork(t);
   const canceled = work((step, cancel) => step === `Recreating ${t.nodes[1]?.name}` && cancel());
-  await expect(bringUp(fixture.app, t.spec as Spec, canceled, '')).rejects.toThrow(/cancel/i);
+  await expect(bringUp(fixture.app, t.spec as Spec, canceled)).rejects.toThrow(/cancel/i);
   expect(fixture.get(t.id).missing?.nodes).toHaveLength(2);
   await up(t);
   await fixture.expectHealthy(t.id);

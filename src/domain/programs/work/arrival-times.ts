@@ -30,7 +30,7 @@ export const overdueAfterMs = (gapMs: number): number => 2 * gapMs + 1000;
 /** The rate and timing of regular work before a fault, with which it is compared afterwards. */
 export interface Baseline {
   readonly perSecond: number;
-  /** A longer silence is no chance. ms */
+  /** After a longer silence, the work counts as stopped. ms */
   readonly overdueMs: number;
   /** If it comes later than this, it was held up. ms */
   readonly lateMs: number;

@@ -14,7 +14,8 @@ function holds(
   if (own.kind !== 'data' || its.kind !== 'data') return false;
   const a = copyInReply(own.server, own.replication);
   const b = copyInReply(its.server, its.replication);
-  // Only a replica can seem to be ahead of a master without being so.
+  // A master normally counts as having its whole stream, since a replica that was asked later may show a higher offset.
+  // Against another master, only the offset that it has reported counts.
   const reaches = its.replication.role === 'master' ? [...a.endsAt, ...a.reaches.slice(1)] : a.reaches;
   return proof({ ...a, reaches }, b, [...a.links, ...b.links]);
 }

@@ -45,7 +45,8 @@ export function afterEvent(history: DataHistory, event: DataEvent): DataHistory 
   switch (event.kind) {
     case 'started': {
       const isWhole = event.loaded !== undefined && saved?.includes(event.loaded) === true;
-      // A killed server's append-only file may lack writes, but has no others.
+      // After a kill, the append-only file may lack the last writes, but has no extra ones.
+      // So `endsAt` still holds, and `reaches` does not.
       const isCutShort = event.loaded === 'aof' && saved === undefined;
       const loaded = { reaches: isWhole ? reaches : [], endsAt: isWhole || isCutShort ? endsAt : [] };
       const until = loaded.endsAt.length > 0 && !isLinked ? linkedUntil : undefined;
@@ -69,7 +70,8 @@ export function afterEvent(history: DataHistory, event: DataEvent): DataHistory 
     case 'replaced':
       return { ...history, ...NO_BOUNDS, linkedUntil: undefined };
     case 'asked':
-      // For a former master, this tells where its stream has ended.
+      // Say a former master asks to continue after offset 500.
+      // Then its stream ended there, and any node that has reached 500 has all of its writes.
       return { ...history, links: [...links, ...linksFrom(event.position, reaches)] };
     case 'synced': {
       const { position } = event;

@@ -20,7 +20,7 @@ const isAtOrAfter = (at: Position, position: Position): boolean =>
 
 /** Whether a copy has every write up to a position. @param links those of all nodes that are known */
 export function hasReached({ reaches }: Copy, position: Position, links: readonly Link[]): boolean {
-  // A set visits what is added to it meanwhile.
+  // Iterating a Set also visits entries added during the loop, so this follows chains of links: A to B, then B to C.
   const reached = new Set(reaches);
   for (const at of reached) {
     if (isAtOrAfter(at, position)) return true;

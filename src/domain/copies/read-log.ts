@@ -39,7 +39,7 @@ export function historyIn(log: string, snapshot?: Position): LoggedHistory | und
     const [, stamp, role, localTime = '', level, message] = LINE.exec(line) ?? [];
     if (message === undefined) continue;
     if (FIRST_LINES.test(message)) reader.beginRun();
-    // That of a child process, or of one that does not know its role yet.
+    // Redis marks a line with C if it comes from a child process, as for BGSAVE, or from before the server knows its role.
     if (role === 'C') continue;
     hasNotices ||= level === '*';
     reader.read(message, role === 'M', () => timeOf(localTime, stamp));
@@ -122,7 +122,7 @@ class LogReader {
   #add(event: DataEvent | undefined): void {
     // A replica asks again every second while its master is loading.
     if (!event || JSON.stringify(event) === JSON.stringify(this.#events.at(-1))) return;
-    // A master's snapshot names a stream of its own.
+    // Once it is a master, its snapshot may have its own replication id, so that no longer tells whose data it last copied.
     if (event.kind === 'writable' || event.kind === 'leads') this.#unnamed = undefined;
     if (event.kind === 'synced') this.#source = this.#run.sync.address;
     this.#events.push(event);
@@ -151,7 +151,7 @@ class LogReader {
     const { sync } = this.#run;
     const asked = /^Trying a partial resynchronization \(request (\w+):(\d+)/.exec(message);
     if (asked) {
-      // It asks for the first byte that it lacks.
+      // PSYNC names the first byte that the replica lacks: a request for 501 means that it is at offset 500.
       sync.asked = positionIn(asked, 1);
       return { kind: 'asked', position: sync.asked };
     }

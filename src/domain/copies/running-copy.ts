@@ -25,7 +25,8 @@ export function copyInReply({ keys, loading }: ServerFacts, replication: Replica
   return {
     kind: 'whole',
     content: keys > 0 ? 'keys' : 'empty',
-    // A replica only seems to be ahead of its master, if it was asked a moment later.
+    // Say a master reports offset 100, and its replica, asked a moment later, 120.
+    // The replica is not ahead, so a master counts as having its whole stream.
     reaches: [...(replication.role === 'master' ? [endOf(replicationId)] : own), ...fork],
     endsAt: [...own, ...(isAtFork ? fork : [])],
     links: fork.map((to) => ({ from: { replicationId, offset: to.offset }, to })),
@@ -49,7 +50,7 @@ export function copyInMemory(info: Info): Copy {
     ...copy,
     content: copy.content === 'empty' && hasNoPast ? 'blank' : copy.content,
     endsAt: [...copy.endsAt, ...fork],
-    // Only pings have moved its offset since.
+    // Say it was promoted at offset 100 and is at 128 without any write. The rest is pings, so a node at 100 lacks nothing.
     links: [...copy.links, ...fork.flatMap((from) => linksFrom(from, copy.endsAt))],
   };
 }
@@ -59,7 +60,7 @@ export function withLoaded(copy: Copy, info: Info, { reaches, endsAt }: Bounds):
   const replication = replicationFacts(info);
   if (!replication) return copy;
   const { replicationId, offset, role } = replication;
-  // The replicas of a master have that data too, however far behind they are.
+  // What a master has loaded from disk is there before its stream begins, so even a replica that is far behind has it.
   const from = { replicationId, offset: role === 'master' ? (forkOf(replication)[0]?.offset ?? 0) : offset };
   return {
     ...copy,

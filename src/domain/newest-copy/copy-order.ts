@@ -27,7 +27,8 @@ export class CopyOrder {
   descends(a: Member, b: Member): boolean {
     if (a === b || descendsFrom(a.copy, b.copy, this.#links)) return true;
     if (a.state === 'silent' || b.state === 'silent') return false;
-    // The log of a third node may link their streams.
+    // Say `a` and `b` are two failovers apart.
+    // The log of the node that was master in between may link their replication ids.
     const unread = [b, a, ...this.shard.members].find(({ state, copy }) => state !== 'silent' && !copy.hints);
     if (unread) this.question ??= { about: 'details', node: unread.id };
     return false;
@@ -59,7 +60,8 @@ export class CopyOrder {
     const wasMasterLater = isServing(a) || (a.masterUntil ?? 0) > (b.masterUntil ?? 0);
     if (wasMasterLater) return changedLater(a, b) && (isTimeOfWrite(a) || this.hasKeysOf(a, b));
     if (b.masterUntil === undefined || b.copy.kind === 'stale') return changedLater(a, b) && isTimeOfWrite(a);
-    // The file of the last master goes on, unless that was killed before its disk had all that its replica got.
+    // `b` was the last master, so its file normally wins. But if it was killed while replica `a` was connected,
+    // `a` may have received writes that never reached the append-only file of `b`.
     const wasLinked = (a.copy.hints?.linkedUntil ?? 0) > b.masterUntil - SAME_MOMENT_MS;
     if (b.copy.kind === 'whole' || a.copy.kind === 'stale' || !wasLinked) return false;
     if (!a.copy.hints?.isAppendOnly) return this.hasKeysOf(a, b);

@@ -82,7 +82,8 @@ class StartPlanner {
     const rivals = this.#starting.filter((one) => one !== master && one.follows === undefined);
     const demoted = rivals.filter((one) => one === expected || this.#shouldFollow(one, master));
     const roles = { master, expected, rivals, demoted };
-    // The first half of a restart has seen to the other nodes, while clients could still write.
+    // Say a master restarts with all its data. planRestart has compared its replicas with it before the stop,
+    // while clients could still write, so that is not repeated.
     const isBack = this.action.comesBack && master === expected && master.copy.kind === 'whole';
     if (!(isBack && this.#starts(master))) this.#protectFollowers(roles);
     this.#makeMaster(roles);
@@ -134,7 +135,8 @@ class StartPlanner {
       for (const { id, follows = master.id } of this.#starting)
         if (id !== master.id && follows !== master.id)
           this.#steps.push({ kind: 'follow', node: id, other: master.id });
-    // Nothing would tell the clients of a hand-made pair about another master.
+    // Say replica B is promoted because its master A has lost data.
+    // Without sentinels, clients keep writing to A, so B hands the role back once A has copied the data.
     const isPair = this.#up.length === 2 && !electsReplicas(shard) && !shard.savesRoles;
     if (isPair && demoted.includes(expected) && this.#starts(master))
       this.#steps.push({ kind: 'handOver', node: master.id, other: expected.id });
@@ -143,7 +145,8 @@ class StartPlanner {
   /** The node that has the most, among those that can become master before anything overwrites them. */
   #newest(expected: Member): Member {
     let best = expected;
-    // Twice, because an emptied node is no better than a blank one, but may be ahead of a third.
+    // Two passes. Say A never had keys, B ran FLUSHALL, and C is from before that flush.
+    // B does not beat A, as both are empty. C beats A, and only the second pass finds that B beats C.
     for (const one of [...this.#up, ...this.#up]) {
       const isCandidate = !one.isGivenUp && this.#areRelated(one, expected);
       const isFree = one.state === 'running' || (rootOf(one, this.#running) ?? one) === one;
@@ -160,7 +163,8 @@ class StartPlanner {
       this.#losses.push({ kind: 'unasked', node: silent.id, other: expected.id });
     if (comesBack) return;
     const { order } = this;
-    // If that is only a hint, and the master has all of its keys, the backup at its own start will do.
+    // Say a node that stays stopped only seems newer, by its file times, and the master has every key that it has.
+    // That is no reason to refuse this start: the node can be backed up when it is started itself.
     const isMissed = (one: Member): boolean =>
       order.isAhead(one, master) && (order.descends(one, master) || !order.hasKeysOf(master, one));
     for (const { id } of this.#resting.filter((one) => this.#areRelated(one, expected) && isMissed(one))) {
@@ -172,9 +176,11 @@ class StartPlanner {
   /** For a node that would start as a second master. Writes that it accepts until somebody demotes it are lost. */
   #shouldFollow(one: Member, master: Member): boolean {
     const isOutdated = one.copy.kind === 'stale' || one.exit === 'unknown' || !isServing(master);
-    // A crash stays one, so that users can watch the sentinels demote the old master.
+    // Say a master crashed and was replaced. Unless it is outdated, it comes back as a master,
+    // as after a real crash, so that users can watch the sentinels demote it.
     if (electsReplicas(this.shard)) return isOutdated || one.exit === 'clean';
-    // The user has set it up as a master, and it endangers no replica.
+    // Say a server has no config file, and the user's command line starts it as a master beside the running one.
+    // If no replica follows it, it overwrites nobody's data, so it stays a master.
     const isLeftAlone =
       !one.hasConfigFile &&
       (one.masterUntil !== undefined || !one.copy.hints?.hasReplicated) &&
@@ -192,7 +198,8 @@ class StartPlanner {
     const { order, action } = this;
     if (action.acceptsLoss || one.isGivenUp || order.succeedsKilled(source, one)) return;
     if (order.covers(source, one) || order.covers(master, one)) return;
-    // Its successor has been elected, and its clients have moved on.
+    // Say master A crashed with writes that B lacks, and B was elected.
+    // Clients write to B by now, so A's data is backed up, and its start is not refused.
     const hasFailedOver =
       one.exit === 'crash' && one.masterUntil !== undefined && source.id === this.shard.named;
     if (!action.comesBack && !hasFailedOver && order.isAhead(one, source))
@@ -251,7 +258,8 @@ class StartPlanner {
         const threats = candidates.filter(
           (other) => meet(one, other) && !order.succeedsKilled(other, one) && !order.covers(other, one),
         );
-        // A master that has lost everything looks like an emptied replica, but would not keep deleted keys from returning.
+        // Say `one` is empty after FLUSHALL, and a stopped master is empty because it saved nothing. They are equal,
+        // but that master would not keep the deleted keys from returning. So here only replication history counts.
         const keeps = (other: Member): boolean =>
           mayHaveKeys(one) ? order.covers(other, one) : order.descends(other, one);
         if (threats.length === 0 || this.#resting.some(keeps)) continue;

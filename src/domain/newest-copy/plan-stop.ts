@@ -20,7 +20,7 @@ export function planStop(shard: Shard, action: Stop, order: CopyOrder): Plan {
   const dropped = stopping.filter(({ afterStop }) => !afterStop?.keepsData);
   const kept = shard.members.filter((one) => !dropped.includes(one) && !one.isGivenUp);
   const staying = shard.members.filter((one) => one.state === 'running' && !stopping.includes(one));
-  // A replica keeps its data only until it reaches its master.
+  // A replica whose master keeps running is no safe copy: its next sync may replace its data with the master's.
   const lasting = kept.filter((one) => !staying.includes(one) || (rootOf(one, staying) ?? one) === one);
   const { steps, losses } = drop(action.acceptsLoss ? [] : dropped, lasting, order);
   const replicas = shard.members.filter((one) => one.state === 'running' && !isServing(one));

@@ -123,7 +123,8 @@ const writeConfig: Write = async (node, values, operation) => {
   const commands = (names: readonly string[]): string[][] =>
     names.filter((name) => values.has(name)).map((name) => ['CONFIG', 'SET', name, values.get(name) ?? '']);
   const others = [...values.keys()].filter((name) => !now.has(name));
-  // A new policy must not meet the old, lower limit, nor the old policy a new, lower one.
+  // Say 1gb with noeviction becomes 2gb with allkeys-lru. Setting the policy first could evict keys at 1gb.
+  // So a higher limit is set before the policy, and a lower one after it.
   const isLowered = isTighter(Number(values.get('maxmemory')), Number(now.get('maxmemory')));
   for (const command of commands(isLowered ? [...others, 'maxmemory'] : ['maxmemory', ...others]))
     await send(node, [command]);

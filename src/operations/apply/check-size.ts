@@ -45,7 +45,8 @@ export async function checkSize(
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle), {
       next: text('Nothing was changed.'),
     });
-  // Another version may move slots in another way, and another limit leaves other room.
+  // Say the plan also upgrades Redis or changes maxmemory.
+  // The present servers then do not show how the slots will move, or whether their keys will fit.
   const changesServers = allSteps(plan).some(
     (step) => step.kind === 'restart' || (step.kind === 'configure' && step.values.has('maxmemory')),
   );

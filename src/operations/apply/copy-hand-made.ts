@@ -98,7 +98,7 @@ export async function copyHandMade(
       const connection = await monitor.connectionTo(node.id);
       const present = await readSettings(connection);
       const own = present.users ?? new Map();
-      // A user of the same name is one that the copy needs itself.
+      // If both topologies have an ACL user of the same name, the copy keeps its own definition, on which it depends.
       const users = new Map([...handMade.users, ...own]);
       const { changed } = await applySettings(connection, { config: handMade.config, users });
       for (const name of names)

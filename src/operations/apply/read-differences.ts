@@ -26,7 +26,8 @@ export async function compareWithServers(
   const server = facts && versionOf(facts);
   if (!server || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
     return differencesFrom(topology, goal);
-  // Edited lines differ anyway, and may need another image.
+  // A directive that the user has edited is a difference already,
+  // so it is not tried on a server: the present image may not even know it.
   const edited = [
     ...changedDirectives(goal.current, goal.wanted),
     ...(topology.unfinishedChange?.directives ?? []),

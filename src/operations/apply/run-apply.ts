@@ -114,7 +114,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
     case 'configure': {
       const nodes = (await allNodes(run)).filter(isData);
       const losses = await configureDataNodes(nodes, step.values, operation);
-      // Nothing keeps them up to date anymore, but a start would load them.
+      // With `save ""`, an existing dump.rdb is no longer updated, but the next start would still load it.
       if (step.values.get('save') === '') await removeUnkeptSnapshots(monitor, nodes);
       return losses;
     }
@@ -134,7 +134,8 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
     case 'addSentinels':
       return add(run, additionOf(step));
     case 'moveSlots': {
-      // Emptied masters become replicas of others, and then nothing else shows that they were to leave.
+      // A master that gives away its last slot becomes a replica of another.
+      // After an interruption, only this note tells that it was to be removed.
       await record.note({ leaving: volumesOf(step.drained) });
       const shares = planShares(slotsByMaster(await onceSlotsRest(monitor, id, operation)), step.drained);
       if (shares.kind === 'cannot') throw new Failure(shares.why);

@@ -95,7 +95,8 @@ export async function measure(
     return { bytes, isSnapshot, hasChecksum: frame?.hasChecksum ?? false };
   }
   const last = end.toString('latin1');
-  // A checksum may end like a command. Such a snapshot is also a valid append-only file.
+  // A snapshot's checksum may happen to end in \r\n, as a command does.
+  // The file is then taken for an append-only file, which does no harm: a snapshot is valid as one.
   return {
     bytes,
     isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(last) && !last.endsWith('\r\n'),

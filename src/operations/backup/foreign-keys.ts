@@ -60,7 +60,7 @@ export async function removeHiddenCopies(
       shards[i]?.node ?? server.name,
       formatCount(shared.different),
     );
-    // It is known which value counts, so the user need not decide.
+    // `differs` would make the user choose. No need here: the right value is that of the slot's owner, which clients saw.
     overlaps.push({ what, differs: false, isComplete: false });
   }
   return { from: remaining, overlaps };

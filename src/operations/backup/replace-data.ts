@@ -99,7 +99,8 @@ export async function replaceData(
     to.masters.map(async (master) => sum(keyCounts(await infoOf(master, 'keyspace')).values())),
   );
   const keys = Math.min(plan.keys - missing, sum(counts) - extra);
-  // Only backups record their limit. One without keys is a way to reset a topology; a file without keys is rather a mistake.
+  // Restoring an empty backup is a way to reset a topology, but importing an empty dump.rdb is probably a mistake.
+  // `savedLimit` tells them apart, since only our backups record maxmemory.
   const isEmptyImport = keys <= 0 && plan.savedLimit === undefined;
   const isComplete = plan.losses.length + shortage.length + different === 0 && !areMany && !isEmptyImport;
   return { keys, expired: Math.max(0, plan.keys - Math.max(missing, evicted) - keys), isComplete, remarks };

@@ -98,7 +98,8 @@ async function withCheckedPlan<T>(
   try {
     operation.step(text('Loading {0}', backup.name));
     return await withPlan(monitor, backup, to, operation.signal, async (plan, overlaps) => {
-      // Files that the user named may be meant to add up. A folder more likely holds older copies, with deleted keys.
+      // If the user names a.rdb and b.rdb, they may be meant to be merged.
+      // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
       const isDoubtful = ({ differs, isComplete }: Overlap) =>
         differs || (backup.imported === 'found' && !isComplete);
       const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);

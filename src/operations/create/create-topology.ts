@@ -120,7 +120,7 @@ async function createOnce(
     firstPublishedAs,
   }: CreationOptions,
 ): Promise<{ id: string }> {
-  // The spec may be that of another topology.
+  // A spec that was copied from another topology may say `seeded`, although no data is loaded into this one.
   const { seeded: _, ...unseeded } = wanted;
   const spec: Spec = loadData ? { ...unseeded, seeded: true } : unseeded;
   const engine = await monitor.connect();
@@ -195,7 +195,8 @@ async function createOnce(
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await proveLock();
     await loadData?.(id, { ...operation, proveLock });
-    // Nothing else shows that the data was loaded, should the first node be removed.
+    // With loaded data, every node gets the mark.
+    // Otherwise, removing the first node would remove the only evidence that the loading has finished.
     if (loadData) for (const node of made) await markComplete(engine, [node]);
     else await markComplete(engine, made);
     throwIfCancelled(operation.signal);

@@ -154,7 +154,7 @@ export class MasterEndpoint {
     const { name } = this.#master;
     const stream = await dialForClient(this.#monitor, this.#master, HANDSHAKE_MS);
     if (name === this.#master.name) return { node: name, stream };
-    // It was replaced meanwhile, and this connection has missed what was done with the others.
+    // The master changed while we were dialing. #leave has not seen this connection to the old one, so we dial again.
     stream.destroy();
     return this.#connect();
   }

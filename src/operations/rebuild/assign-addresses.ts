@@ -53,7 +53,7 @@ export async function assignAddresses(
     ...contents.map(({ content }) => ownAddressIn(content)),
   ].flatMap((address) => address || []);
   const isNode = ({ node, path }: (typeof files)[number], { address, port }: Mention): boolean =>
-    // A node that follows its own port follows a server outside the topology.
+    // Each node has its own port. So if the node on 7001 has `replicaof 10.0.0.5 7001`, that server is not one of ours.
     (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, known);
   const mentions = contents.flatMap((file) => mentionsIn(file.content).filter((one) => isNode(file, one)));
 

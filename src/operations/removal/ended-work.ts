@@ -12,7 +12,8 @@ import type { NodeControl } from '../../monitor/roles';
  */
 export async function clearEndedWork(monitor: NodeControl, topologyId: string): Promise<void> {
   const engine = await monitor.connect();
-  // The volumes first: a lease exists before the copy that names it.
+  // Volumes are listed before leases. An import takes its lease before it creates its volume,
+  // so in the other order, one that has just begun could seem to have no lease, and lose its volume.
   const volumes = await listBackupVolumes(engine);
   const hasEnded = await monitor.endedWork(topologyId);
   await revokeWork(engine, topologyId, hasEnded);
@@ -23,7 +24,8 @@ export async function clearEndedWork(monitor: NodeControl, topologyId: string): 
       await removeNeverStarted(engine, name);
       await removeVolume(engine, name);
     } catch (error) {
-      // A process that only stands still has it mounted. It stays in the list of backups.
+      // Say the importing process is suspended, not dead.
+      // The volume is then still mounted, and stays in the list of backups.
       monitor.log.warn(`the copy of an interrupted import was not deleted: ${errorMessage(error)}`);
     }
   }

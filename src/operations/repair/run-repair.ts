@@ -92,7 +92,8 @@ export async function runRepair(
       });
     }
     if (conflicts[0]) throw conflicts[0];
-    // A step that the plan did not expect to save may have met the same obstacle as the others on its node.
+    // Say the plan already warns that a node cannot save its config file,
+    // and another step on that node runs into the same obstacle. The user is told only once.
     const known = plan.steps.flatMap((step) =>
       step.kind === 'command' && step.obstacle
         ? unsavedRemarks([{ node: step.node.name, obstacle: step.obstacle }])

@@ -38,7 +38,7 @@ export async function refusalForUnasked(
   if (![...ROLES, ...MEMBERSHIP].includes(repair.kind)) return undefined;
   const mayBeMaster = (node: NodeSnapshot): boolean =>
     node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
-  // Sentinels accept one more replica of the only master.
+  // Pointing a replica at the only master is nothing that a sentinel would undo, so not all sentinels have to answer.
   const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
   const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
   try {

@@ -102,7 +102,8 @@ export async function takeOver(
     const busy = failingOver(now);
     if (busy !== undefined) return new NotYet(`${busy} is failing over`);
     if (shard?.master === node && namedBySentinels(now)?.id === old.id && !sentinelsMaster(now)) {
-      // Sentinels are told of a promotion, not of a node that started as master. The old one is down, and sends nothing.
+      // It has started as a master, but the sentinels name the old one, and we tell them only as part of a promotion.
+      // So it first becomes a replica of the old master, which is down and cannot overwrite its data.
       await (await monitor.connectionTo(id)).run(replicaOfCommand(placeOf(now, old)));
       return new NotYet(`${name} is not a replica yet`);
     }

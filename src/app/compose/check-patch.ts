@@ -35,7 +35,7 @@ export async function objectionTo(
     const content = patched.find(({ path }) => path === file)?.after ?? machine.read(file);
     if (content !== undefined) files.set(file, machine.encode(file, content));
   }
-  // Compose 1 looks for the folders of builds.
+  // Compose 1 checks that the folder in `build: ./app` exists, so the copy needs those folders too.
   const folders = [
     folder,
     shellFolder,

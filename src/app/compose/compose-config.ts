@@ -67,7 +67,7 @@ export class Compose {
 
   /** By service: what Compose compares with a container's label to tell whether to replace it. @throws Failure */
   async hashes(request: ConfigRequest): Promise<Map<string, string>> {
-    // Compose 1 would ask an engine for them, which need not be the project's.
+    // For `config --hash`, Compose 1 contacts a Docker engine, which may not be the one that runs this project.
     if (this.#format.length === 0) return new Map();
     const lines = (await this.#config(request, ['--hash=*']))?.matchAll(/^(\S+) (\w+)\r?$/gm) ?? [];
     return new Map([...lines].map(([, service = '', hash = '']) => [service, hash]));

@@ -35,7 +35,7 @@ export function locateFiles(
   const folder = system.exists(workingDir) ? workingDir : translated(workingDir, system);
   const locate = (written: string): string => {
     const own = resolve(folder, folder === workingDir ? written : translated(written, system));
-    // podman-compose records a file as it was typed, beside the folder of that file.
+    // For `-f deploy/compose.yml`, podman-compose records that relative path, although its working folder is already deploy.
     const beside = resolve(folder, basename(written));
     return !isAbsolute(written) && !system.exists(own) && system.exists(beside) ? beside : own;
   };

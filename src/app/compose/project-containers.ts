@@ -35,7 +35,7 @@ export async function findProjects(engine: Engine, { nodes }: TopologySnapshot):
     ({ rawLabels }) => rawLabels[`${LABEL}.config_files`],
   );
   const own = rows.filter(({ facts }) => nodes.some(({ container }) => container?.id === facts.id));
-  // Containers that were created later may have been given further files.
+  // The newest container's labels count: a later `up` may have had more files, as with `-f compose.yml -f extra.yml`.
   const newest = groupBy(
     own.toSorted((a, b) => b.createdAt - a.createdAt),
     projectOf,

@@ -122,7 +122,7 @@ export class ProjectFiles implements Machine, FileFacts {
   readonly mayWrite = (file: string): boolean =>
     this.#trying(file, () => {
       accessSync(file, constants.W_OK);
-      // An administrator may write any file, but its owner has said not to.
+      // For root, the check above passes even after `chmod a-w`. Such a file is still meant to be left alone.
       const isProtected = (statSync(file).mode & 0o222) === 0;
       return (
         !isProtected && this.projects.some(({ folder }) => isInside(realpathSync(file), realpathSync(folder)))
@@ -134,7 +134,7 @@ export class ProjectFiles implements Machine, FileFacts {
   readonly nameOf = (file: string): string => {
     const folder = this.projects[0]?.folder;
     if (folder === undefined || file.startsWith('container:')) return file.replace(/^container:\w+:/, '');
-    // What Compose has printed has a name, but no path.
+    // The output of Compose is read as a file named "docker compose config", which is no path.
     return isAbsolute(file) ? relative(folder, file).split(sep).join('/') : file;
   };
 

@@ -59,7 +59,7 @@ async function stateOf(
   const containers = found.containers.filter((one) => one.project === project.name);
   const hashes = await compose.hashes({ ...project, profiles: namedProfiles(project) }).catch(orUnknown);
   const imageIds = new Map<string, Promise<string | undefined>>();
-  // A pull or a build may have given the image's name to another since.
+  // Image ids are compared too: after a pull or a build, `redis:8` may be another image than the container runs.
   const isUpToDate = async ({ service, configHash, imageName, imageId }: LabeledContainer) =>
     configHash !== undefined &&
     hashes?.get(service) === configHash &&

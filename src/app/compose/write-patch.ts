@@ -11,7 +11,7 @@ import { decode, encode, encodingOf } from './encoding';
  * @throws Failure
  */
 export async function writePatch({ files, review }: Pick<Patch, 'files' | 'review'>): Promise<void> {
-  // The patch is right, and Compose has checked it, only together with these.
+  // Fails if a file that is not patched, such as .env, has changed: the patch was made and checked with its old content.
   await Promise.all((review?.otherInputs ?? []).map(unchangedBytes));
   const originals = await Promise.all(
     files.map(async (file) => ({ file, bytes: await unchangedBytes(file) })),

@@ -66,7 +66,8 @@ export function findProjects(selection: Selection, log: Log): Found {
     if (named.has(file) || content === undefined || seemsToHaveTopology(content)) return true;
     if (!mentionsRedis(file)) return false;
     const roots = readable(() => readYaml(file, content));
-    // A template is not meant to be valid, and a file of the first format deep in a repository is a leftover.
+    // Not worth an error: a template with `{{ … }}`, which is not meant to be valid YAML,
+    // and a version 1 file (without `services:`) in a subfolder, which is probably a leftover.
     return roots
       ? paths.includes(dirname(file)) && roots.some(serviceAtTop)
       : !/\{\{|\{%|<%|\{#/.test(content);

@@ -137,7 +137,8 @@ export class ProjectLint {
     try {
       resolved = await compose.resolve({ ...before, profiles: namedProfiles(before) }, this.#machine);
     } catch (error) {
-      // The two readings differ only where a variable is not set, on which Compose may insist.
+      // Compose rejects `${PASSWORD:?}` if the variable is not set, which is no fault of the fix. The linter reads unset
+      // variables as unknown and `before` does not, so a difference between them shows that one is unset.
       const lacksVariable = !deepEqual(meaningsOf(before), meaningsOf(this.#linter.project));
       if (error instanceof Rejection && lacksVariable) return { kind: 'incomplete' };
       throw error;

@@ -141,7 +141,7 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     ).size;
   return {
     projects,
-    // Projects that share a file stop at the same place.
+    // If two projects use the same broken base.yml, both fail with the same error, which is listed once.
     unreadable: [...new Map(unreadable.map((one) => [JSON.stringify(one), one])).values()],
     notChecked: [
       ...run.fragments.map(

@@ -31,7 +31,8 @@ export function defaultProject(
   const files = filesFound({ folder, variable }, machine);
   const own = files[0] === undefined ? folder : dirname(files[0]);
   if (own === folder) return { folder, files, envFiles };
-  // `COMPOSE_FILE` leads elsewhere. Compose then reads both `.env` files, and the one that it began with wins.
+  // Say .env has `COMPOSE_FILE=deploy/compose.yml`.
+  // Compose then reads deploy/.env too, but the values of the first .env win.
   const both = [own, folder]
     .map((one) => machine.resolve(one, '.env'))
     .filter((file) => machine.read(file) !== undefined);

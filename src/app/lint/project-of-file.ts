@@ -59,7 +59,7 @@ function onItsBase(file: string, machine: Machine, envFiles: readonly string[]):
   const isWhole = needs.length === 0 && !isOverride(file);
   for (const base of basesOf(file, machine)) {
     const roots = readable(() => base.flatMap((one) => rootsOf(one, machine)));
-    // The base's own project says why it cannot be read.
+    // A broken base, such as compose.yml under compose.prod.yml, is reported when it is linted itself.
     if (!roots) continue;
     if (isWhole ? namesHostOf(roots, file, machine) : needsOf([...roots, ...own]).length === 0)
       return { folder, files: [...base, file], envFiles };
@@ -74,7 +74,7 @@ function onItsBase(file: string, machine: Machine, envFiles: readonly string[]):
 export function partsOf(choice: ProjectChoice, machine: Machine): string[] {
   if (!choice.files.some((file) => /\b(?:include|extends)\b/.test(machine.read(file) ?? ''))) return [];
   const project = readable(() => readProject(labelsOf(choice, machine), machine));
-  // A file with a default name stays a project when another borrows one of its services.
+  // If test.yml only `extends` a service of compose.yml, then compose.yml is still linted as a project of its own.
   const isLender = (file: string): boolean =>
     DEFAULT_FILES.includes(basename(file)) && !project?.roots.some(({ span }) => span.file === file);
   return (project?.inputFiles ?? []).filter((file) => !choice.files.includes(file) && !isLender(file));
@@ -134,7 +134,7 @@ function basesOf(file: string, machine: Machine): string[][] {
       .map((name) => machine.resolve(dirname(file), name))
       .filter((one) => one !== file && machine.read(one) !== undefined)
       .slice(0, 1);
-  // A default name that Compose passes over for another is an alternative to that one.
+  // A docker-compose.yml beside a compose.yaml is an alternative to it, not an overlay: Compose reads only one of them.
   if (DEFAULT_FILES.includes(basename(file))) return [];
   const stem = basename(file).replace(/[-._][^-._]+\.ya?ml$/i, '');
   const named = first([`${stem}.yaml`, `${stem}.yml`]);

@@ -81,7 +81,8 @@ export function isHarmed(
     const added = current.filter(
       (one) => !old.some((other) => isAlike(one, other) && other.severity === one.severity),
     );
-    // A cure may bring to light the next problem, as it does in the project itself.
+    // Fixing one error can reveal the next: with the right address, a replica may turn out to lack a password.
+    // The edit has not caused that.
     const isUncovered = isOwn(member) && cured.length > 0;
     if (
       added.some(({ severity, rule }) => rule === 'master-address' || (severity === 'error' && !isUncovered))

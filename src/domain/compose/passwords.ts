@@ -52,7 +52,7 @@ const wordsOf = oncePer(({ members, projects }: Setup): Set<string> => {
     ...projects.flatMap(({ composeFiles }) => composeFiles.map((file) => file.replace(/.*[\\/]/, ''))),
     ...members.flatMap(({ service }) => service.mounts.map(({ source }) => source.replace(/.*[\\/]/, ''))),
   ];
-  // As “sentinel” is in “redis-sentinel1”.
+  // Parts of names count too: a service “redis-sentinel1” makes “sentinel” an ordinary word.
   return new Set(names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]));
 });
 

@@ -144,7 +144,8 @@ function isUnexplained(finding: Finding, all: readonly Finding[], problems: read
   const isExit = all.some(
     (one) => (one === finding || one.causedBy === finding.id) && isOneOf(one, ['exited', 'restarting']),
   );
-  // A server exits for its own settings. Other findings may be about the nodes that suffer from another's.
+  // Only a server's own settings explain its exit.
+  // Other findings may be caused elsewhere: a replica's link may be down because of its master's `bind`.
   const related = problems.filter(({ member }) => !isExit || finding.nodes.includes(member.node?.id ?? ''));
   if (related.some(({ causes = [] }) => isOneOf(finding, causes))) return false;
   // What a repair of the servers can cure is checked again after that repair.

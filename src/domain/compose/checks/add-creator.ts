@@ -37,7 +37,7 @@ export function missingCreator(context: CheckContext, addressing: Addressing): P
     addresses.every((one) => one && (!needsIp || isAddress(one.host))) &&
     !member.node?.tls &&
     !settingOf(member.start, 'tls-port') &&
-    // What the nodes are left with has to be a cluster of equal shards.
+    // With only the files to go by, we assume three masters with equally many replicas: 6 nodes fit, but 7 do not.
     (context.isLive || context.data.length % 3 === 0 || isAlone) &&
     (!password || secret);
   const client =

@@ -117,7 +117,7 @@ export class Addressing {
     );
     const network = project?.networks.find(({ name }) => name === networkName);
     const subnet = project && network && (network.subnet ?? this.#newSubnet(network));
-    // Once addresses are saved, none of the nodes may get that of another.
+    // If the nodes save each other's addresses, all get a fixed one. Otherwise two of them could swap at the next start.
     const members = this.keepsAddresses ? [member, ...this.context.group.members] : [member];
     const loose = members.filter((one) =>
       this.#isLoose(networkOwner(this.context, one.service), networkName),

@@ -149,7 +149,8 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
 export function announcementProblems(context: CheckContext): Problem[] {
   const problems = wrongAnnouncements(context);
   if (context.shape !== 'sentinel') return problems;
-  // A failover needs only some of the replicas, and sentinels that can ask any other.
+  // Say one of two replicas announces a wrong address: the other can still be promoted.
+  // So the problem is certain only if all replicas, or all sentinels, are unreachable.
   const isLost = (member: ServerMember): boolean => {
     const use = announcementOf(member, context);
     const viewer = context.sentinels.find((one) => one !== member);

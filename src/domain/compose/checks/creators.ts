@@ -246,7 +246,8 @@ function wrongNode(
     return undefined;
   const isUncertain = !isDecidedByFiles(context, member, host);
   const meant = found ?? serviceAt(context, member, host) ?? context.data[position];
-  // The address may be that of another machine, unless each node here has its counterpart.
+  // Say the command lists six addresses, but the file has three nodes.
+  // Some may be on another machine, so we do not guess which service an address means.
   const isGuess =
     isUncertain && !context.isLive && nodeWords(member.start.launch).length !== context.data.length;
   const address = meant && !isGuess ? addressing.of(member, meant, { needsIp }) : undefined;

@@ -134,7 +134,7 @@ function localOnly(member: ServerMember, context: CheckContext): Problem | undef
 
 function openPort(member: ServerMember, context: CheckContext): Problem | undefined {
   const { answer } = member.node ?? {};
-  // A single server has a former history only if it has been a replica.
+  // If a lone server has a former replication id (master_replid2), somebody has made it a replica at some time.
   const wasDemoted =
     context.running.length === 1 && answer?.kind === 'data' && answer.replication.former !== undefined;
   if (!(wasDemoted || context.hasSeen('demoted-master')) || !isOpen(member)) return undefined;

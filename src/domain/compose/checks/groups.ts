@@ -17,7 +17,7 @@ export function isRedis(member: Member): boolean {
   const { start, baseImage, service } = member;
   if (start.kind !== 'script' || imageNamed(baseImage)) return true;
   const command = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
-  // An application may be named after the topology that it uses.
+  // A service `redis-cluster-demo` that is built on `node` is an application, so there only the image's name counts.
   const names = `${service.build && baseImage && !/^(?:alpine|debian|ubuntu|centos)/.test(baseImage) ? '' : service.name} ${baseImage.split('/').at(-1)}`;
   return (
     command.some((word) =>
@@ -189,7 +189,7 @@ function targetOf(
   const host = setting ? setting.values[0]?.value : masterInVariables(member);
   const called = host ? serviceAt(whole, member, host) : undefined;
   if (isData(destination?.member) && destination?.member !== member) return destination?.member;
-  // A master may share its file with its replicas.
+  // A link may name its own service: say the master and its replicas mount one file with `replicaof redis-master 6379`.
   if (isData(called) && (called !== member || named.has(member) || candidates.length === 0)) return called;
   if (destination?.kind === 'outside') return undefined;
   const port = Number(setting?.values[1]?.value);

@@ -59,7 +59,7 @@ function otherPasswords(context: CheckContext, master: ServerMember): Problem[] 
   if (hasUsers(master, undefined) || wanted?.values.every(isKnown) === false) return [];
   return context.data.flatMap((member) => {
     const own = settingOf(member.start, 'requirepass');
-    // Sentinels ignore that a replica needs no password.
+    // A replica without `requirepass` is fine: it answers a sentinel's AUTH with an error, which the sentinel ignores.
     if (!own?.values.every(isKnown) || own.text === wanted?.text || hasUsers(member, undefined)) return [];
     const sent = context.sentinels.flatMap(({ start }) => directivesNamed(start, 'sentinel auth-pass'));
     if (!wanted && sent.some(({ words }) => words[3]?.value === own.text)) return [];

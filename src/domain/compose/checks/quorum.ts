@@ -27,7 +27,7 @@ export const mayFailOver = ({ data, setup }: CheckContext): boolean =>
 
 export function quorumProblems(context: CheckContext): Problem[] {
   const { members } = context.setup;
-  // Of running sentinels, a finding says this, and its repair is then written to the files.
+  // If the sentinels are running, the live diagnosis reports a quorum that is too high, and its repair goes into the files.
   if (context.isLive || !mayFailOver(context)) return [];
   const sentinels = members.filter(isServer).filter(({ start }) => start.isSentinel);
   const countFor = (name: string): number =>

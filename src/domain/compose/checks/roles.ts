@@ -59,7 +59,8 @@ export function roleProblems(context: CheckContext, addressing: Addressing, role
   if (!master) return context.isLive ? [] : links.flatMap((link) => lostLink(context, link) ?? []);
   const problems = linkProblems(context, addressing, links, master);
   if (!wouldBe || wouldBe === master) return [...problems, ...emptyStart(context, master)];
-  // Half of a change of roles would leave no master, or two.
+  // Swapping roles means removing `replicaof` from one service and adding it to another.
+  // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).
   const losesData = isOutdated(context, wouldBe) && isServer(master) && keepsData(master);
   const isUnread = context.running.some(
     ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),

@@ -83,7 +83,8 @@ const DATA: readonly ComparedSetting[] = [
     fallback: '268435456 67108864 60',
     running: ({ evidence }) => evidence?.config?.replicaBufferLimit || undefined,
   },
-  // Turning it off in the files is never needed, and turning it on is safe only once the server writes that file.
+  // We never write `appendonly no`.
+  // And `appendonly yes` is safe only once the running server has an append-only file: without one, it would start empty.
   {
     name: 'appendonly',
     fallback: 'no',
@@ -163,7 +164,8 @@ export function settingProblems(context: CheckContext): Problem[] {
     // What we have changed to hold off a failover is not meant to last.
     if (!node || node.evidence?.hold) return [];
     const watched = start.isSentinel ? masterNames(node).flatMap(sentinelSettings) : DATA;
-    // A repair of the servers drops a wrong address of the machine. In the files, clients need it corrected.
+    // Say a node announces an outdated IP of the host. A live repair just clears that setting,
+    // but the files must not follow suit: clients outside Docker need the correct IP there.
     const isForClients = ({ name }: ComparedSetting) =>
       /announce-(ip|(bus-|tls-)?port)$/.test(name) && announcesHost(member, context);
     return watched

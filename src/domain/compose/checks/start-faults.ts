@@ -268,7 +268,7 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
   };
   return {
     rule: 'line-break',
-    // A server runs on without the options that are cut off, but not in the role that they give it.
+    // A server that loses `--maxmemory` to the line break still does its job. One that loses `--replicaof` does not.
     isUncertain:
       !group.helpers.includes(member) && !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
     what: (names) =>

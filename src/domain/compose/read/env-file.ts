@@ -80,7 +80,7 @@ const assignmentsIn = cachedByContent((file, content): Assignment[] => {
     const start = at;
     const name = take(NAME)?.[1]?.trimEnd() ?? '';
     const separator = content[at];
-    // Compose overlooks a name alone at the very end.
+    // Compose ignores a last line such as `FOO` that has neither `=` nor a line break.
     if (separator === undefined) break;
     if (!'=:\n'.includes(separator)) throw invalid(at, 'a name cannot contain this character');
     if (name.includes(' ')) throw invalid(start, 'a name cannot contain a space');

@@ -157,7 +157,7 @@ function environmentOf(
   const written = fieldAt(merged, 'environment');
   for (const item of sequenceOf(written)) {
     const [name, given] = pairOf(item);
-    // Only in a list does a name alone pass on a variable of an included project.
+    // In an included file, `- FOO` also sees the variables of the included project, but `FOO:` only those of the main one.
     const value = given ?? (kindOf(written) === 'list' ? item.scope.variables : variables)(name);
     if (!given) loader.budget.spend(value?.length ?? 0, item.whole);
     const unknown =
@@ -229,7 +229,7 @@ function portsIn(item: Value): ServicePort[] {
   const [from = 0, to = from] = outside.split('-').map(Number);
   if (protocol.toLowerCase() !== 'tcp' || !(first > 0 && first <= last && last < 65_536)) return [];
   item.scope.budget.spend((last - first) * VALUE_SIZE, item.whole);
-  // Given a range for one port, the engine chooses.
+  // With "7000-7005:6379", the engine picks one host port of the range, so the published port is unknown.
   const isFixed = from > 0 && to - from === last - first;
   return Array.from({ length: last - first + 1 }, (_, i) => ({
     hostIp: address === '0.0.0.0' ? '' : address,

@@ -12,7 +12,8 @@ const keysOf = (label: string): string => label.replace(/^\S+ /, '');
 export const withHandovers = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
   programs.map((program) => {
     const taken = new Set(programs.flatMap((other) => (other === program ? [] : other.newWork)));
-    // A new leader stops asking for the lock that it now renews, even if no peer is left to take that up.
+    // Say B kept trying `SET leader … NX`, and now renews that key in place of A.
+    // Its SET is not missing work, even if no other program sends it now.
     const hasTakenOver = programs.some(
       (other) =>
         other !== program &&

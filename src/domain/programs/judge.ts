@@ -84,13 +84,13 @@ export function judge(program: ProgramEvidence, period: JudgedPeriod): ProgramIm
 /** What had not reached the new master when the program's time to move was up. */
 function waitedAtRelease(program: ProgramEvidence, atRelease: ProgramState): WaitedWork[] {
   const stuck = stuckWaits(atRelease);
-  // If work has not come back at all, it was not the fault that kept it away.
+  // If work is still missing after the fault was undone, it was not just waiting for the old master to return.
   if (stuck.length > 0 || workBehind(program).length > 0) return stuck;
   return workIn(atRelease, 'refused', 'missing').flatMap((one): WaitedWork[] => {
     const { label: work, kind, isCertain, isInTrouble, hasClientMoved, error } = one;
     if (!isCertain || !isInTrouble) return [];
     if (hasClientMoved) return error ? [] : [{ work, kind, on: 'program' }];
-    // An endpoint no longer leads to the old master, so its return helps nobody there.
+    // Our endpoint leads only to the new master, so a program that uses it cannot have been waiting for the old one.
     return program.facts.via === 'endpoint' ? [] : [{ work, kind, on: 'oldMaster' }];
   });
 }

@@ -152,7 +152,8 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
     program.limitedWork ||
     program.stuckLocks ||
     program.unreadable ||
-    // A pool may simply have shrunk, but without a name, each connection may be a program.
+    // Say 3 of 5 connections are back. With a client name, that may be a pool that has shrunk.
+    // Without one, the other two may be separate programs that have failed.
     (missingConnections && name === '');
   return isDoubtful ? 'unknown' : 'survived';
 }

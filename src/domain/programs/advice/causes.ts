@@ -17,7 +17,7 @@ export function fixesOf(program: ProgramImpact, library: ClientLibrary | undefin
   if (code === 'READONLY' || code === 'MOVED')
     return [...facts, ...crashed(program, library), ...misdirected(program, library, shape)];
   const leaving = oldMasterFixes(program, library, shape);
-  // What is only a guess must not bury the code for what is certain.
+  // The advice of `forgottenState` is a guess. If there is code for a certain cause, the guess is shown only as a detail.
   const isDetail = leaving.some(({ line }) => line);
   return [
     ...facts,
@@ -75,10 +75,12 @@ const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
 
 function misdirected(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
   if (program.via === 'endpoint') return [staysOnReplica(library)];
-  // A client cannot learn of new slots while its question waits behind another command.
+  // Say a healthy node holds a search that needs all shards. CLUSTER SLOTS waits behind it on the same connection,
+  // so the client cannot learn of the new master.
   if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
   if (tracksMaster(program, shape)) return [{ why: TRACKS_IN_VAIN }];
-  // The line that creates such a client is not enough to leave a silent master.
+  // This library keeps its connection after a timeout.
+  // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
   const needsMore = library?.keepsConnection && shape !== 'replication';
   const first = fixedAddress(library, shape);
   const more = needsMore ? oldMasterFixes(program, library, shape) : [];

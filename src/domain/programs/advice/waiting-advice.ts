@@ -100,7 +100,8 @@ function fixesFor(
 
   const fixes = [
     ...tracking,
-    // One option cannot have two values, and that for blocking commands serves the others too.
+    // A client has one timeout.
+    // If it sends both BLPOP and GET, we advise only the longer one for BLPOP, which covers GET too.
     ...(blocking.length > 0 ? blockingFixes(blocking, program, library) : commandFixes(program, library)),
     ...(blocking.length > 0 && ofKind('command').length > 0 && !library?.defaultTimeout
       ? [{ how: text('If another client sends its ordinary commands, change that one too.') }]
@@ -157,7 +158,8 @@ function timeoutOf(program: ProgramImpact, library: ClientLibrary | undefined): 
 function seenTimeout(program: ProgramImpact): number | undefined {
   const ms = program.behavior?.closesAfterMs;
   if (ms === undefined || ms >= LONGEST_WAIT_MS + SHORT_WAIT_MS) return undefined;
-  // The client that waits longer than that must be another one.
+  // Say a connection was closed after 2 s, but the program also waits 5 s in BLPOP.
+  // That must be a second client, whose timeout we have not seen.
   return ms > longestWaitSeconds(program) * 1000 ? ms : undefined;
 }
 

@@ -119,7 +119,8 @@ export class PatternTrackers {
   beginFault(at: number): void {
     for (const { patterns, catchAll } of this.#groups.values()) {
       for (const tracker of patterns.values()) tracker.beginFault(at, this.since);
-      // A pattern that was regular or frequent by itself says nothing about keys that come and go.
+      // The catch-all pools keys that are too rare to judge one by one.
+      // A busy pattern, such as a heartbeat, is left out: it would make them look regular.
       const rare = [...patterns.values()].filter(
         ({ baseline, arrivals }) => !baseline && arrivals.times < MIN_CATCH_ALL_BURSTS,
       );

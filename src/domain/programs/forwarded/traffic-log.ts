@@ -102,7 +102,8 @@ export class TrafficLog {
 
   /** Forgets the programs without a connection, so that one which is started again is learned anew. */
   forgetEnded(now: number): void {
-    // Some connect for each request. Those would be taken for the program that is about to start.
+    // A program that connects for each request, as PHP does, may have no connection right now.
+    // It is kept, or its next request would be taken for the program that is about to start.
     this.#programs.forget(
       (one) => one.connections.size === 0 && !(one.openedAt > now - REOPENED_MS && this.isSteady(now, [one])),
     );

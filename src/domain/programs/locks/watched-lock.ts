@@ -67,7 +67,7 @@ export class WatchedLock {
     if (isSameStep(step, take)) {
       if (!this.#hold?.reentries) this.#noteFree(at);
       this.#holder = program;
-      // Only a script can take a key that exists.
+      // SET NX succeeds only if the lock was free. A script may also succeed for a holder that takes its lock a second time.
       this.#awaitsRelease = take.action !== 'create';
     } else if (isDenial(step, take)) this.#noteHeld(at).denied.add(program);
     else if (step.action === release.action && this.#awaitsRelease) {
@@ -107,7 +107,7 @@ export class WatchedLock {
     const { type = 'string', expiresInMs } = this.observed ?? {};
     const hasJustExpired =
       type === 'none' && this.#cycle.take.action === 'create' && now - hold.lastAt <= this.#overdueMs;
-    // The scripts of a queue take turns too.
+    // A queue's push and pop scripts alternate just as lock and unlock do. But the key of a lock is a string or a hash.
     if (type !== 'string' && type !== 'hash' && !hasJustExpired) return undefined;
     const whenHeld = isDenied && hold.reentries > 1 ? 'monopolized' : 'held';
     return {

@@ -67,7 +67,8 @@ export class RefusalBlame<Program> {
       if (known.size > 0) this.#failing.set(program, known);
       blame(program, codesOf(failing.filter((command) => known.has(command))), before.at);
     }
-    // A program may always send something else last.
+    // CLIENT LIST shows only a connection's last command. A program that always follows a failing SET with a GET is never
+    // seen with SET, so errors that nobody was blamed for go to all active programs.
     const hasTraffic = sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
     if (blamed.size > 0 || hasTraffic) return blamed;
     const unexplained = codesOf(failing.filter((command) => !OF_OTHERS.includes(command)));

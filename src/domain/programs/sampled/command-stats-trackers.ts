@@ -194,7 +194,8 @@ export class CommandStatsTrackers {
     const sendersWith = (least: number): string[] =>
       [...senders].flatMap(([key, { samples }]) => (samples >= least ? key : []));
     const regular = sendersWith(Math.max(1, REGULAR_SHARE * shard.samples));
-    // A program may always send something else last.
+    // CLIENT LIST shows only a connection's last command, so an INCR that is always followed by EXPIRE has no known sender.
+    // It may then be from any program on the shard.
     const unseen =
       tracker.baseline && !this.#monitored.isComplete && !shard.hasOtherSources ? [...shard.programs] : [];
     const candidates = [regular, sendersWith(1), unseen].find(({ length }) => length > 0) ?? [];
@@ -204,7 +205,8 @@ export class CommandStatsTrackers {
     if (connections === undefined && !own.error) return undefined;
     const isServed = own.servedAgain === 'regularly';
     const isOwn = others.length === 0 || (regular.length > 0 && !isServed);
-    // Others may go on sending what this program has lost with a connection.
+    // Say two programs send SET, and this one has lost a connection.
+    // The other keeps the counter rising, so this one has to be seen sending SET after the recovery.
     const isShown = keys.some((key) => (senders.get(key)?.lastAt ?? 0) >= this.recoveredAt);
     if (
       isServed &&

@@ -45,7 +45,7 @@ export function mayContinueAsLookalike(record: JoinedRecord, period: Period): bo
     served.some(
       ({ node, part, from, to }) =>
         to > period.at &&
-        // A node that served both at the same time has told them apart.
+        // If one node listed both at the same time, one with a library name and one without, they are two programs.
         !record.served.some((span) => span.node === node && span.from <= to && span.to >= from) &&
         workloads.some((workload) => workload.part === part && workload.covers(node)),
     ),

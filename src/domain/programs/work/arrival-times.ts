@@ -110,7 +110,7 @@ export class ArrivalTimes {
   get medianGapMs(): number {
     const gaps = this.#recentGaps.sort((a, b) => a - b);
     const median = gaps[Math.floor(gaps.length / 2)] ?? 0;
-    // Work that never rests is only cut into bursts.
+    // A command every 10 ms is recorded as one burst every BURST_MS. Those gaps are no real pauses, so the rate counts.
     return median < 2 * BURST_MS ? Math.min(median, 1000 / this.perSecond) : median;
   }
 
@@ -162,7 +162,8 @@ export class ArrivalTimes {
     const hasTimer =
       Math.max(longest, now - this.lastAt) <=
         TIMER_SPREAD[gaps.length > 2 ? 'ofMore' : 'ofTwo'] * Math.min(...gaps) &&
-      // A timer may have been started late, but a few quick commands may be one batch.
+      // Three evenly spaced commands after a long silence may be one batch.
+      // So work that began late counts as a timer only with more repeats, and longer gaps.
       (leadMs <= TIMER_SPREAD.ofMore * longest || (gaps.length > REGULAR_BURSTS && longest > SLACK_MS));
     if (hasTimer)
       return { perSecond, overdueMs: overdueAfterMs(longest), lateMs: longest + SLACK_MS, isSteady: true };

@@ -65,6 +65,6 @@ function dockerCommand(engine: Engine, machine: string | undefined): string[] {
       : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
   const { source, host, name, tls } = (member ?? engine).endpoint;
   if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
-  // Only a context has the certificates.
+  // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
   return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
 }

@@ -188,7 +188,7 @@ export class ProgramList {
         joinedAt(program) > Math.max(joinedAt(one), one.goneAt - AFFECTED_MS),
     );
     const connections = Object.values(program.connections).reduce((sum, one) => sum + one, 0);
-    // With fewer connections, one of them is still missing.
+    // Say two programs are missing, and this one has a single connection. It cannot be both, so both stay missing.
     return connections >= former.length ? former : [];
   }
 }

@@ -52,7 +52,7 @@ export class KnownRemains {
     };
     if (find().size > 0 || this.#bare(rows).length > 0) this.#remains = await listRemains(engine);
     const gaps = find();
-    // The removal of a volume causes no listing.
+    // A volume may be removed just after its container. No event makes us list again then, so we schedule that here.
     const volumes = [...gaps.values()].flatMap((one) => one.volumes.map(({ volume }) => volume));
     if (volumes.some((volume) => !this.#leftVolumes.includes(volume))) this.listAgain(FOLLOW_MS);
     this.#leftVolumes = volumes;

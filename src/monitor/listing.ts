@@ -249,7 +249,7 @@ export class Listing {
     const containers = await list(engine);
     // One list serves all that is read from volumes. It comes after the containers, whose marks exist before they do.
     let volumes: Promise<VolumeRow[]> | undefined;
-    // The end of a restore need not cause a listing.
+    // A restore may end without any event that tells us, so volumes are read each time while one is recorded.
     if (this.#areVolumesDue || this.#restores.length > 0) {
       volumes = this.#readVolumes(engine);
       await volumes;
@@ -257,7 +257,8 @@ export class Listing {
     const listVolumes = (): Promise<VolumeRow[]> => (volumes ??= listTopologyVolumes(engine));
     const listed = await markStranded(engine, containers, this.#marks.making);
     const temporary = await this.#readTemporary(engine, listed, listVolumes);
-    // The leases before the marks, which are written before a lease is released.
+    // Leases are read before marks. A creation writes its mark and then releases its lease,
+    // so in the other order we could miss both, and take a finished creation for a killed one.
     if (await this.#work.update(engine, this.#marks.unfinished(listed), this.#restores))
       this.#marks.retryMissing();
     await this.#marks.read(engine, listed);

@@ -19,7 +19,7 @@ import type { Startup } from './discovery/startup';
 type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
 
 export function mountsOf({ Mounts, HostConfig }: Inspected): Mount[] {
-  // Only the request for a mount says which part of a volume it is.
+  // `docker inspect` shows a volume's subpath only in HostConfig.Mounts, not in Mounts.
   const asked: readonly { Target: string; VolumeOptions?: { Subpath?: string } }[] = HostConfig.Mounts ?? [];
   return (Mounts ?? []).map((m) => ({
     type: m.Type ?? 'bind',

@@ -98,7 +98,8 @@ function aboutReplica(group: Group, others: readonly Group[]): Doubt | undefined
     .filter((other) => isEmptyAndAlone(other) || isEmptyAndAlone(group))
     .flatMap(({ members }) => members)
     .filter((s) => isMaster(s) && inOneProject(s.row, master.row));
-  // A project with a cache and a queue is common, and nothing is wrong with it. Single letters only count, as numbers do.
+  // redis-cache beside redis-queue is common, and nothing is wrong with it.
+  // But redis-a and redis-b have one purpose: a single letter only numbers them, as in redis-1 and redis-2.
   const purposeOf = (s: ServerRecord): string =>
     familyOf(s).replace(/^(.|secondary|standby|leader|follower)$/, '');
   // A master with replicas or sentinels of its own works either way, so the warning is left to the empty one.

@@ -99,7 +99,7 @@ function healthOfAsked(snapshot: TopologySnapshot): Health {
       answer.kind === 'data' && answer.replication.role === 'master' && writeRefusal(answer.server),
   );
   if (found.level === 'warning' && rejectsWrites) return health('error', found.sentence);
-  // What the others seem to lack may be what a node that has not answered yet provides.
+  // An error may be premature: a master that seems to be missing may be the node that has not answered yet.
   return found.level === 'error' && isBeingChecked(snapshot)
     ? health('pending', text('Checking its nodes'))
     : found;

@@ -97,7 +97,7 @@ function rightAnnouncement({ node, self }: Clustered, tls: boolean): [name: stri
   const names = Object.keys(node.evidence?.config?.announced ?? {});
   const ports = names.filter((name) => name.endsWith('port'));
   const { ip, publishedPort } = node.container ?? {};
-  // At the node's own address, a bus port that was published under another number leads nowhere.
+  // Say bus port 16379 is published and announced as 17001. At the container's own IP, nothing listens on 17001.
   const bus = setting(node, 'cluster-announce-bus-port') ? ['cluster-announce-bus-port'] : [];
   if (self.ip === ip) return [...ports, ...bus].map((name) => [name, '0']);
   // Reached from outside, for example through a router: the address may be right, but the port differs there.

@@ -74,7 +74,8 @@ export function planFixAddress(
           text('Connect the nodes to a network that was created with --subnet.'),
         ));
   if (refusal) {
-    // Meeting is no riskier for that, so it must not keep a later round from doing it.
+    // CLUSTER MEET is just as safe without fixed addresses.
+    // So the notice is `routine`, and does not keep a later round of repairs from sending it.
     const notice = text('The addresses cannot be fixed: {0}', refusal.why);
     return meet.kind === 'repair' ? { ...meet, givesUp: [notice], routine: [notice] } : refusal;
   }

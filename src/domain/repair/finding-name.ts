@@ -32,6 +32,6 @@ export function findingIdOf(findings: readonly Finding[], nameOrId: string): str
 function fnv1a(value: string): number {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(value)) hash = Math.imul(hash ^ byte, 0x01000193);
-  // The last bytes hardly reach the upper digits otherwise.
+  // Names use the first six hex digits. Without this mixing, inputs that differ only at the end would get similar ones.
   return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0;
 }

@@ -256,7 +256,7 @@ export class AddressSurvey implements Survey {
   /** The route to a place, which is opened if there is none; empty if the place cannot be dialed. */
   #routeTo(place: Place, announced: readonly string[] = []): AddressRoute[] {
     if (!isPlace(place) || this.#isDisposed || this.#routes.size >= MAX_ROUTES) return [];
-    // A password for a name may go to any address of that name.
+    // If the user gave a password for redis.example.com, it may also be sent to each IP address that this name resolves to.
     const isNamed = [...this.#resolved.values()].some((all) => all.includes(`${place.host}:${place.port}`));
     const open = () => new AddressRoute(place, false, this.access, announced, isNamed);
     return [getOrCreate(this.#routes, placeName(place), open)];

@@ -50,7 +50,7 @@ export function readConfiguration(content: string): Configuration {
     folder: last('dir')?.[0],
     persistence: last('include') ? undefined : persistenceIn(last('appendonly')?.[0], last('save')?.[0]),
     tls: tlsIn(directives),
-    // An empty variable leaves a line too short, and its other words in the wrong places.
+    // With $HOST empty, `sentinel monitor m $HOST 6379 2` would read as host 6379 and port 2. So a line needs its quorum.
     monitors: sentinelLines(directives).flatMap(({ setting, name, values: [ip = '', port, quorum] }) =>
       setting === 'monitor' && quorum !== undefined ? { name, ip, port: Number(port) } : [],
     ),
@@ -92,7 +92,7 @@ function loginOf(directives: readonly Directive[]): Login | undefined {
     if (name !== 'default' && password !== undefined && mayAll && rules.includes('on'))
       return { user: name, password };
   }
-  // A replica without users of its own does not know the one that it has on its master.
+  // `masteruser` is a user on the master. It can be a login for this replica only if the replica defines users too.
   const mayHaveUsers = directives.some(([name]) => ['user', 'aclfile', 'include'].includes(name));
   return (
     (mayHaveUsers ? pair(value('masteruser'), value('masterauth')) : undefined) ??

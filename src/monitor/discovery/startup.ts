@@ -191,7 +191,7 @@ async function commandOf(
   const bitnami = image?.family === 'bitnami' ? image : undefined;
   const named = command && fileOfCommand(command);
   const written = named && isKnown(named) ? posix.resolve(folder, named.value) : undefined;
-  // An image that is not known may take its arguments from the variable of one that is.
+  // An unknown image may be built on a known one, so we try the variables of all of those, such as REDIS_EXTRA_FLAGS.
   const variables = known ? [known.extraFlags] : IMAGES.map(({ extraFlags }) => extraFlags);
   const flags = variables.map((name) => env.get(name ?? '')).find(Boolean) ?? '';
   const isServer = known !== undefined || guess !== undefined || bitnami !== undefined;

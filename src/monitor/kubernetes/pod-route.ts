@@ -120,7 +120,7 @@ export class PodRoute implements Route, AskedPod {
       const { secrets, problem = 'its Secrets have no certificate' } = await this.readSecrets(certified);
       const tls = certificatesIn(object, container, secrets);
       if (!tls) return notAsked('untrusted', problem);
-      // Its own certificate may be for servers only.
+      // The pod's certificate may not be valid for client authentication, so we also try without a client certificate.
       answer = await this.#tryWays(
         [{ tls }, { tls: { ...tls, own: undefined, options: tls.options.slice(0, 3) } }],
         now,

@@ -114,7 +114,7 @@ export const forgetfulMaster: Rule = {
       const config = node.evidence?.config;
       const process = processOf(node);
       if (!config || config.persistent || !process || process.restartPolicy === 'no') return [];
-      // Such a master comes back with outdated data instead.
+      // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
       if (facts.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return [];
       return [
         {

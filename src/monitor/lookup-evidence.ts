@@ -62,7 +62,8 @@ async function hiddenHost(
   const master = nodeAt(topology, view.masterIp, view.masterPort);
   const guess = { name: master?.container?.name ?? view.masterName, isGuess: true };
   if (view.configEpoch > 0) {
-    // After a failover, the leader has what the promoted replica announced, and the others have its address.
+    // After a failover, the sentinel that led it knows the new master by its `replica-announce-ip`, the others by its IP.
+    // So we rule out a hidden host name only if that setting is known to be unset or an IP.
     const announced = master && setting(master, 'replica-announce-ip');
     return master?.evidence?.config && (!announced || isAddress(announced)) ? { name: view.masterIp } : guess;
   }

@@ -152,7 +152,7 @@ function programOf({ name, library }: Sender): string {
 }
 
 function merged(first: ClusterFinding, next: ClusterFinding): ClusterFinding {
-  // An id is no fix if it was shared only some of the time.
+  // Say one call uses user:1 and cart:1, and the next user:1 and cart:2. Then the id as a hash tag would not fix both.
   const { example, hashTag } = first.hashTag?.spreads && next.hashTag?.spreads === false ? next : first;
   const programs = distinct([...first.programs, ...next.programs]).slice(0, MAX_PROGRAMS);
   return { ...first, count: first.count + next.count, programs, example, hashTag };

@@ -107,7 +107,7 @@ class Batches {
     if (key === undefined || this.#transaction === 'keyed' || !this.#takesKeys(name)) return;
     const isTransaction = this.#transaction === 'begun';
     if (isTransaction) this.#transaction = 'keyed';
-    // Beyond the limit, the last place goes to a key that shows a second slot.
+    // In a full batch, a key of another slot replaces the last one, so that we still see that the batch spans slots.
     if (this.#batch.length === MAX_KEYS) {
       if (strayKey([this.#batch[0]?.key ?? key, key]) === undefined) return;
       this.#batch.pop();

@@ -198,7 +198,7 @@ export class ServerTraffic {
         rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,
         sender: script.sender,
       });
-      // It goes on with the keys that it finds, and those are on its own node.
+      // Say a script runs KEYS and deletes what it finds. Those keys are on its own node, so they get no second finding.
       if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(breach.command) && !script.used?.isSpread) script.used = undefined;
     }
   }

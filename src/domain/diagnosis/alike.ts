@@ -23,7 +23,7 @@ export function groupAlike(
 ): [Finding, ...Finding[]][] {
   const names = new Set(nodes.map(({ name }) => name));
   return groupBy(findings, ({ id, rule, severity, what, nodes: on, remedy }) =>
-    // What is about something else than its one node, such as a setting or a slot range, stands for itself.
+    // Only findings about one node as a whole are grouped. One about a setting or a slot range, say, stays separate.
     on.length === 1 && id === `${rule}/${on[0]}`
       ? JSON.stringify([rule, severity, remedy.kind, patternOf(what, names)])
       : id,

@@ -224,7 +224,8 @@ export function failingOver(snapshot: TopologySnapshot): string | undefined {
 /** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
 function isFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
   const monitored = nodeAt(snapshot, view.masterIp, view.masterPort);
-  // So does one whose addresses are all outdated. A container that is stopped may come back.
+  // Elections are also futile if all addresses that the sentinel knows are outdated.
+  // But if its master's address is that of a stopped container, that master may come back.
   if (!monitored?.container && hasLostEveryone(view)) return true;
   return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
 }
@@ -318,7 +319,7 @@ export function promotions(
   const isOutdated = (node: NodeSnapshot) =>
     aheadOf(node).some((other) => hasAllWritesOf(other, node) || wasLinkedLater(other, node));
   const isOneHistory = alive.every((a) => alive.every((b) => shareHistory(a, b) && areComparable(a, b)));
-  // Across histories, only the node with the most keys can turn out to have those of all others.
+  // Offsets of unrelated replication ids cannot be compared. Key counts can: a node with 5 keys cannot hold another's 8.
   const byData = (a: NodeSnapshot, b: NodeSnapshot) =>
     isOneHistory
       ? offsetOf(b) - offsetOf(a)

@@ -226,7 +226,7 @@ class Grouping {
       this.#peers.addresses.get(s)?.has(addressOf(reference));
     const server = this.#contained.find(isKnownThere) ?? stoppedService(reference, from, this.#contained);
     if (!server) return undefined;
-    // It had only one address in the network.
+    // A container has one IP in a network. If peers know this one as 172.18.0.2, it was not also the server at 172.18.0.5.
     const others = [...(this.#peers.addresses.get(server) ?? [])].filter((a) => a !== addressOf(reference));
     return server.row.hostNetwork || !others.some(isIpAndPort) ? server : undefined;
   }

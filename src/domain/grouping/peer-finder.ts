@@ -71,7 +71,7 @@ export class PeerFinder {
         const history = historyOf(s);
         return s !== from && history?.role === 'master' && history.replicationId === replicationId;
       });
-      // In a chain, the server in the middle has the same replication id.
+      // If C follows B and B follows A, all have A's replication id. A lists B as a replica, so C's master is B, not A.
       const isInChain = historyOf(source)?.replicas?.some((one) => addressOf(one) === addressOf(reference));
       return source && !isInChain ? source : found;
     }

@@ -187,7 +187,8 @@ class StartPlanner {
       isServing(master) &&
       this.#up.every(({ follows }) => follows !== one.id);
     if (isLeftAlone) return false;
-    // Without sentinels, nobody would discard the data of an old master, so that is left to the user.
+    // Say A stopped as a master with its data intact, and B is master now. Without sentinels, nothing would demote A.
+    // Demoting it replaces its data with B's, so we leave that decision to the user.
     if (!(isOutdated || one.masterUntil === undefined) || !this.#areRelated(one, master)) return false;
     const { order } = this;
     return order.covers(master, one) || (order.isAhead(master, one) && order.hasKeysOf(master, one));

@@ -48,7 +48,7 @@ export class Succession {
     else if (own) own.hasYielded ||= !isMaster;
     if (!before || before.isMaster === isMaster) return;
     if (isMaster) {
-      // If it was replaced itself once, what it dropped then stays dropped.
+      // Say B replaced A, and now A is promoted again. A stays in #replaced: the writes that it dropped are still lost.
       const old = this.#masterWith(before.replicationId);
       if (old === undefined) return;
       const isCertain = this.#hasSentinels || this.#away.has(old);

@@ -209,7 +209,8 @@ export class AddressSurvey implements Survey {
     }
     for (const route of this.routes) {
       if (wanted.has(route) || route.isShared || route.answer.kind === 'pending') continue;
-      // A second name of a server is the better one if the first turns out to lead to several.
+      // Say the user gave lb:6379 and redis-1:6379, and both reached the same server. Keep both until the survey ends:
+      // if lb turns out to lead to several servers, redis-1 is the better route.
       if (route.isSeed && this.#surveys > 0) continue;
       route.connection.close();
       this.#routes.delete(route.name);

@@ -59,7 +59,8 @@ function isForHost(context: CheckContext, use: AddressUse): boolean {
   const isService = context.setup.members.some(({ service }) => service.hostnames.includes(host));
   if (isService) return false;
   if (!portsOf(target).includes(port)) return true;
-  // A node hands on only what it announces. A link to the same port works by the master's name as well.
+  // With 6379:6379, a link to 192.168.1.5:6379 could use the master's service name instead.
+  // So we take that IP for the machine's only if a node announces it, for example with `replica-announce-ip`.
   const isAnnounced = context.nodes.some((one) => announcedHost(one, context) === host);
   const subnets = [
     ...context.setup.projects.flatMap(({ networks }) => networks.flatMap(({ subnet }) => subnet ?? [])),

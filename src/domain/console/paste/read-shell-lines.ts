@@ -123,7 +123,7 @@ function wire(
 ): boolean {
   if (startsServer(line)) return start(reading, readServerStart(line), machine, doubt);
   if (!/^(?:sudo )?(?:echo|printf|sed) /.test(line)) return false;
-  // sed names the old line before the new one.
+  // In `sed 's/OLD/NEW/'`, only NEW ends up in the file.
   const written = line.includes('sed ') ? (/^.*[/#|@]([^/#|@]+)[/#|@]g?["']/.exec(line)?.[1] ?? '') : line;
   return start(reading, { fact: undefined, wiring: wiringIn(written) }, reading.file.server, doubt);
 }

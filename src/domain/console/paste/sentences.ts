@@ -6,7 +6,7 @@ const FUNCTION_WORD =
 /** `maybe`: it is a valid command, but people rarely write one that way. */
 export function soundsLikeProse(line: string): 'yes' | 'maybe' | 'no' {
   const plain = line.replace(/(?<!\S)(?:"[^"]*"|'[^']*')/g, '_').replace(/ (?:[#＃]|\/\/|-- ).*/, '');
-  // These have such words as options.
+  // In `client tracking on` or `bitop and dest a b`, "on" and "and" are options, not signs of an English sentence.
   const hasOptions = /^(?:acl|client|bitop|failover|sort(?:_ro)? \S+ by|\w+\.\w+) /.test(plain);
   const count = hasOptions ? 0 : (plain.match(FUNCTION_WORD)?.length ?? 0);
   const isCapitalized = /^[A-Z][a-z]+ /.test(plain);

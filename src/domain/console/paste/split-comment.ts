@@ -2,7 +2,7 @@ import { decode, splitLine } from '../command-line';
 import { findCommand, type ListedCommand } from '../command-list';
 
 export function fits({ arity }: ListedCommand, { length }: readonly string[]): boolean {
-  // Without words, a quote is not closed, which is reported as such.
+  // A line with an unclosed quote, such as `SET a "b`, yields no words. It gets its own error, not one about arity.
   return arity === undefined || length === 0 || (arity < 0 ? length >= -arity : length === arity);
 }
 

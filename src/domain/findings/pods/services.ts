@@ -28,7 +28,8 @@ function moveLabel(service: PodService, master: InPod, replicas: readonly InPod[
   const { roleLabel: label, differing, selector, isEmpty } = service;
   if (label === undefined || Object.keys(differing).join() !== label) return undefined;
   const value = differing[label];
-  // A workload disowns a pod that loses a label of its selector. One that differs among its pods is not in there.
+  // Removing a label that a StatefulSet selects by would orphan the pod.
+  // A label that differs among its pods, such as role=master, cannot be in its selector, and so is safe to move.
   if (isEmpty ? value !== undefined : replicas.some(({ pod }) => pod.owner !== master.pod.owner))
     return undefined;
   return {

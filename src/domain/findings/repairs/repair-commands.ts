@@ -79,7 +79,7 @@ function asAdvice(finding: Finding, topology: TopologySnapshot, optionsOf: Clien
   const fix = first?.pod
     ? tryCommand(`${podClientLine(first.pod, first, [clientProgram(first)], true)} ${tool}`)
     : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${tool}`);
-  // That command looks only at open slots.
+  // `redis-cli --cluster fix` overlooks keys on the wrong master unless their slot is marked as importing or migrating.
   const open = text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT);
   const next = remedy.repair.kind === 'returnKeys' ? [open, fix] : 'slots' in remedy.repair ? [fix] : [];
   return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };

@@ -84,7 +84,8 @@ export const slowLookups: Rule = {
     ];
     const blocked = askers.flatMap(({ node, master }) => {
       const { name = '', blocks, isGuess } = node.evidence?.lookup ?? {};
-      // Only the names of containers go away. If this one already has, that is `unresolved-name`.
+      // A container's name stops resolving when it stops, unlike db.example.com.
+      // If the master has stopped already, `unresolved-name` reports that.
       const goesAway = master?.answer.kind === 'data' && master.container && hasName(master, name);
       return blocks && !isGuess && goesAway ? { node, name } : [];
     });

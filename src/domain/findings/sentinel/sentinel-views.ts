@@ -318,7 +318,7 @@ export const staleSentinels: Rule = {
       ),
     }).map((match) => ({
       ...match,
-      // It becomes an error with the quorum that it costs.
+      // If the stale entries also cause `no-quorum`, this finding explains that error and takes its severity (causes.ts).
       severity: 'info',
       explains: [
         ...(match.explains ?? []),

@@ -164,7 +164,7 @@ export abstract class WordParser {
     const operand = new Parts();
     while (this.code[this.at] !== '}') {
       const next = this.code[this.at];
-      // Shells disagree about these in such a place.
+      // Shells disagree on what \, ', { and ~ mean inside the braces, as in "${A:-'b'}", so we do not guess.
       if (next === undefined || "\\'{~".includes(next)) throw unlistedSyntax('${', this.span);
       if (next === '"') this.#doubleQuoted(operand);
       else this.#expansionOrChar(operand, isQuoted);

@@ -204,7 +204,7 @@ class Parser extends WordParser {
     this.#expect('{');
     const body = this.#block('}');
     this.#skipBlanks();
-    // They would apply to each call.
+    // We do not support `f() { ...; } >log`, whose redirection would apply to every call of f.
     if (this.peek(/\d?[<>]/y)) throw invalidSyntax(this.span);
     return { kind: 'function', name, body };
   }

@@ -123,7 +123,7 @@ export async function hasTopology({ sessions }: Application, wanted: string): Pr
 /** Why no topology has this name, which may be that of a container. */
 export function unknownTopology(sessions: Application['sessions'], wanted: string): Failure {
   const all = sessions.topologies.map(({ topology }) => topology);
-  // A container that is no node comes before another project's service of the same name.
+  // Service names do not count here: a stopped container "redis" wins over another project's service "redis".
   const home = all.find(({ nodes }) =>
     nodes.some(({ name, container }) => name === wanted || container?.name === wanted),
   );
@@ -136,7 +136,7 @@ export function unknownTopology(sessions: Application['sessions'], wanted: strin
         remedies: ['startTopology'],
       },
     );
-  // Without Compose, a topology is named after what its containers' names begin with, and only they tell that it is one.
+  // Without Compose, shop-1 and shop-2 form the topology "shop". While they are stopped, we may not know that they do.
   const stopped = sessions.all
     .flatMap(({ monitor }) => monitor.discovery.stoppedNames)
     .filter((name) => name.startsWith(wanted) && /^[-_.]/.test(name.slice(wanted.length)));

@@ -83,7 +83,7 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
       if (typeof reuse !== 'boolean') throw new Failure(text('“reuse” must be true or false'));
       if (typeof forward !== 'boolean') throw new Failure(text('“forward” must be true or false'));
       const wanted = endpointRequest(endpoint);
-      // Sentinels play the provider behind an endpoint.
+      // An endpoint imitates a managed service, whose provider replaces a failed master. Here, sentinels do that job.
       const shape = fields.shape ?? (wanted && fields.replicas !== 0 ? 'sentinel' : undefined);
       const asked = withChosenPassword({ ...fields, ...(shape && { shape }) }, password);
       const spec = specOf(asked, randomName(reuse ? 'reuse' : 'test'), engine);
@@ -149,7 +149,7 @@ function testTopology(
   const act = (action: NodeActionName) => (node: string) =>
     run(async (topology) => {
       const proposal = await proposeNodeAction(app, topology, action, [String(node)]);
-      // A test cannot be asked, and may want to see its data disappear.
+      // A test cannot answer a confirmation, and may lose data on purpose, say by restarting a master that saves nothing.
       await proposal.run({ ...operation, acceptLoss: true });
     });
   let removal: Promise<void> | undefined;

@@ -188,7 +188,7 @@ export function failedRoute(route: RouteName, error: unknown): FailedRoute {
   // Which program a tunnel would have run there is of no use to a reader.
   const stopped = /container ([\da-f]{12})\w* is not running/i.exec(said)?.[1];
   const why = stopped ? `container ${stopped} is not running` : said;
-  // Programs in containers, which tunnels go through, say it in words.
+  // A tunnel runs a program such as nc in a container, which prints "Connection refused" rather than ECONNREFUSED.
   const how = /refused/i.test(why)
     ? 'refused'
     : /ECONNRESET|reset by peer/i.test(why)

@@ -45,7 +45,7 @@ export async function planChange(
 ): Promise<CheckedChange> {
   const plan = await prepareApply(app.monitor, topology.id, request, operation);
   const restart = plan.steps.find((step) => step.kind === 'restart');
-  // A file names its image each time, without asking for anything.
+  // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
   const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
   const stays = asksForImage ? await movedTag(app.monitor, plan.topology, plan.goal.wanted.image) : [];
   const unapplied = [

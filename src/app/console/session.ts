@@ -388,7 +388,7 @@ export class ConsoleSession {
     const [key] = keys;
     const note = noteOnReply({ ...attempt, ...masked }, lines) ?? redirectionNote(attempt);
     if (key) {
-      // A read travels nowhere. For a write this is awaited, because the next command may change the key.
+      // Only a write has a path to the replicas to show. It is awaited, because the next command may change the key.
       const path = findCommand(list, words)?.isReadOnly ? undefined : await this.#pathOf(attempt, node, key);
       return this.#transcript.update(entry, { state: 'done', note, path });
     }

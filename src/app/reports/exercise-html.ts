@@ -83,7 +83,7 @@ function partHtml(part: SectionPart, say: Say): string {
     case 'diagram':
       return `<figure>${part.rows.map((row) => boxesHtml(row, say)).join('')}</figure>`;
     case 'folded': {
-      // Paper cannot be unfolded.
+      // No <details> element: the report may be printed, and collapsed content would be missing on paper.
       const inner = part.parts.map((one) => partHtml(one, say)).join('');
       return inner && element('p', part.summary, say) + inner;
     }

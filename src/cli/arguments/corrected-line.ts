@@ -33,7 +33,7 @@ const SECRET_FLAG = /^-[ap]$|^--(?!ask)[\w-]*(?:pas|pw|auth|secret|token)[\w-]*$
 /** Corrects mistyped flags. */
 function withKnownFlags(command: Command): string[] {
   const words = typedWords(command);
-  // Its unknown options are those of another program.
+  // The `cli` command passes options that we do not know, such as --scan, on to redis-cli. They are not typos.
   if (command.name() === 'cli') return words;
   const known = optionsOf(command).flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
   const isSecretFlag = (word = ''): boolean => SECRET_FLAG.test(word) && !known.includes(word);
@@ -65,7 +65,7 @@ function operandFor(argument: Argument | undefined, given?: string): string | un
 function valueFor(option: Option, given: string | undefined, sample: string | undefined): string {
   const choices = shownChoices(option) ?? [];
   const kind = /<(.*)>/.exec(option.flags)?.[1] ?? '';
-  // The nodes of the sample do not exist.
+  // A node name from the example command would not exist in the user's topology, so we suggest NODE or MASTER instead.
   const others = ['master', 'node'].includes(kind)
     ? []
     : [closestWord(given ?? '', choices), sample, choices[0], { n: '1', duration: '30s' }[kind]];

@@ -30,7 +30,7 @@ function parsed(value: string): unknown {
   try {
     return JSON.parse(value);
   } catch {
-    // Words need no quotes.
+    // What is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
     return value;
   }
 }

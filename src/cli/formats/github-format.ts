@@ -34,6 +34,6 @@ export const GITHUB_FORMAT: LintFormat = {
       TEXT_FORMAT.unreadable(unreadable),
     ]);
   },
-  // The runner also obeys an older form of command, anywhere in a line.
+  // GitHub's runner also obeys the old syntax `##[error]`, even in the middle of a line, so we break it up.
   plain: (line) => TEXT_FORMAT.plain(line).replaceAll('##[', '## ['),
 };

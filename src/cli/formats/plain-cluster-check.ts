@@ -10,7 +10,7 @@ export const CHECK_TITLE = 'Cluster readiness';
 export function plainClusterCheck(check: ClusterCheck): Omit<ClusterCheckResult, 'report'> {
   const verdict = verdictOf(check);
   return {
-    // The library's released type has no further verdict. The summary says what is missing.
+    // The published type has no 'incomplete', and adding it could break callers. The summary says what is missing.
     verdict: verdict === 'incomplete' ? 'depends' : verdict,
     summary: say(checkSummary(check)),
     commands: check.commands,

@@ -50,7 +50,7 @@ interface Call {
 export function lintLines(lint: PlainLint, format: LintFormat, call: Call): string[] {
   const { projects } = lint;
   const problems = new Map(projects.flatMap((one) => one.problems).map((one) => [problemKey(one), one]));
-  // An annotation is read by itself.
+  // GitHub shows each annotation alone, at its line in the file, so it cannot leave out what an earlier one has said.
   const shown = format === TEXT_FORMAT ? withoutRepeats([...problems.values()]) : [...problems.values()];
   const paragraphs = [
     ...projects.map(({ fix, ...project }) => (fix ? fixLines(fix, project).map(format.plain) : [])),

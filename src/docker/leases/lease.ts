@@ -221,7 +221,7 @@ class Lease {
     const began = now();
     const next = await this.#make();
     const present = await this.#look();
-    // Nobody takes over from a holder that renews in time, so what has removed its volume then was a prune.
+    // Nobody takes over a lease that is renewed in time. If our volume is gone anyway, it was pruned, and we keep the lease.
     const isUnchallenged =
       this.#renewed !== undefined &&
       since(this.#renewed) < SURE_MS &&
@@ -233,7 +233,7 @@ class Lease {
     }
     this.#last = next;
     this.#renewed = began;
-    // A list is not an atomic snapshot, but it contains at least one of two volumes.
+    // Keep two: a process that lists volumes during a renewal may miss both the one being added and the one being removed.
     await this.#removeAllBut(2);
   }
 

@@ -16,7 +16,7 @@ export async function writeSentinelPause(
   { id: topology, name, file, origin }: TopologySnapshot,
   pause: SentinelPause,
 ): Promise<void> {
-  // Labels cannot change, and a pause that the user has ended with Docker has left its volume.
+  // After a manual `docker unpause`, the last pause's volume is still there. Its labels cannot change, so we replace it.
   await removeSentinelPause(engine, pause);
   const labels = {
     ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),

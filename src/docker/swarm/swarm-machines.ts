@@ -104,7 +104,7 @@ export class Machine {
   }
 
   #dial(call: Call): Promise<unknown> {
-    // The modem changes what it is given.
+    // A copy, because docker-modem mutates the options, and the same call may go to several machines.
     const own = { ...call, ...(call.options && { options: { ...call.options } }) };
     return new Promise((resolve, reject) =>
       this.engine.docker.modem.dial(own, (error: unknown, answer: unknown) =>

@@ -125,7 +125,7 @@ export class Router {
     const known = this.#places.get(container);
     if (known) return known;
     const machine = await this.#machineWith(`/containers/${container}/json`, call);
-    // Names can move.
+    // Only full ids are cached: a name such as redis-1 may later belong to a new container on another machine.
     if (/^[0-9a-f]{64}$/.test(container)) this.#places.set(container, machine);
     return machine;
   }

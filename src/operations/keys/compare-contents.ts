@@ -42,7 +42,7 @@ export async function haveSameContents(
     if (!isDeepStrictEqual(await librariesOf(a), await librariesOf(b))) return false;
   }
   if ((await countOwnKeys(a, b, signal, 1)) > 0) return false;
-  // With equal numbers of the others, only keys that expire can be left.
+  // `b` has all keys of `a`, and equally many without a TTL. So any extra key of `b` must have a TTL.
   return (a && b && !(await hasExpiringKeys(b))) || (await countOwnKeys(b, a, signal, 1)) === 0;
 }
 

@@ -143,7 +143,7 @@ async function runChecked(
   };
   const states = await withOneDatabaseAtATime(source, () => start(job, parts, migration, rejecting));
   for (const [i, part] of expected.entries()) if (states[i]?.state === 'done') await ledger.confirm(part);
-  // Rejected changes to existing keys do not show in their number.
+  // Counting keys is not enough: if the target rejected a SET of an existing key, the count is right but the value is old.
   const rejecter = states.some(({ state }) => state === 'done') ? await rejecting() : undefined;
   if (!rejecter) return states;
   throw new KeysMissing(

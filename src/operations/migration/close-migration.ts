@@ -241,7 +241,7 @@ async function undo(
   const moved = await countMoves(returning, async (id) => migration.nodes.of(id));
   await demandRoomAndRules(migration, moved);
   await assertAcceptWrites(migration.nodes, moved, 'keyByKey');
-  // The detour is never worth an eviction or a compaction rule.
+  // We finish the migration only to move the slots back. That never justifies evicting keys or losing a compaction rule.
   const finish = async (): Promise<number> => {
     await demandRoomAndRules(migration, parted, false);
     return moveKeyByKey(slotTransfers(migration, parted, 'resumed'), { ...options, acceptLoss: false });

@@ -162,7 +162,7 @@ export class CommandSummary implements ForwardedCommand {
   #readSetOption(word: string): number {
     if (this.key === undefined) {
       this.key = word;
-      // Exactly two further words are an expiry, as caches send it.
+      // We take four arguments for `SET key value EX 60`, as caches send it, and do not look for NX or XX in them.
       return this.argumentCount === 4 ? 0 : 2;
     }
     const option = word.toLowerCase();

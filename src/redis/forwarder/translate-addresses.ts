@@ -114,7 +114,7 @@ function parse(source: string): Value[] {
     const length = Number(text);
     at = end + 2;
     if (!SIZED.includes(type) && !AGGREGATES.includes(type)) return { type, text };
-    // A null of RESP2 is written like a line, with the sign as part of its type.
+    // The RESP2 null `$-1` has no body. As type `$-` with text `1`, it is written back like any one-line value.
     if (length < 0) return { type: `${type}-`, text: text.slice(1) };
     if (AGGREGATES.includes(type))
       return { type, text, items: Array.from({ length: '%|'.includes(type) ? 2 * length : length }, next) };

@@ -34,6 +34,6 @@ export function isComposeDocument(document: TextDocument): boolean {
   if (languageId === 'dockercompose' || /compose[^/]*\.ya?ml$/i.test(uri.path)) return true;
   if (!/\.ya?ml$/i.test(uri.path)) return false;
   const content = document.getText();
-  // The services of a CI pipeline are a list.
+  // .gitlab-ci.yml has `services:` too, but followed by a list (`- redis`), where Compose has a map.
   return /^services:[ \t]*(?:#.*)?$(?!\s*-)/m.test(content) && /redis|valkey/i.test(content);
 }

@@ -120,7 +120,7 @@ export class Panels implements vscode.Disposable {
   #moveHome(): void {
     for (const [id, { panel, home, parts }] of [...this.#open]) {
       const now = this.#homes.of(id);
-      // A removed topology has no other home, and its successor is expected where it was.
+      // If the topology was removed, its dashboard stays with the old engine, where it is most likely to be created again.
       if (now.monitor === home.monitor || !now.monitor.store.get(id)) continue;
       parts.dispose();
       this.#take(panel, id, now);

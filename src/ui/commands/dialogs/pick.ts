@@ -104,7 +104,8 @@ async function chooseTopology(
     detail: localize(topologyHealth(topology).sentence),
     topology,
   }));
-  // Stopping may ask nothing further, and whoever selected a topology that is no candidate did not mean another one.
+  // Ask even if there is only one candidate when stopping, which may have no further confirmation,
+  // or when the user has selected topology A, but only B supports the command.
   const mustAsk =
     able === 'stoppableAll' ||
     allTopologies(monitor).some(

@@ -71,7 +71,7 @@ export async function drillUserProgram(
   const { at } = await runWithProgress(context, title, async (operation, report) => {
     const work = { ...operation, signal: AbortSignal.any([operation.signal, terminal.closed]) };
     const shared = oldConnections && openedEndpoint(id);
-    // As on the command line, an endpoint that is opened for one program takes all connections for that one's.
+    // If we open an endpoint just for this program, every connection to it counts as the program's, as in the CLI.
     const own =
       oldConnections && !shared
         ? await openEndpoint(context, { id, access }, { program: command }, work)

@@ -126,7 +126,7 @@ async function createOnce(
   const engine = await monitor.connect();
   const places = machines ?? engine.machines;
   refuseBadSpec(monitor, places, spec);
-  // A run has fetched it for its pin.
+  // A run has already fetched the image, for the container that holds its lease (docker/leases/run-lease.ts).
   if (!temporary) await fetchImage(engine, spec.image, operation);
   if (spec.tls) await assertTls(engine, spec.image, operation.signal);
   const secrets = {

@@ -43,13 +43,17 @@ const EXAMPLES: Record<FailureKind, Seen> = {
   stopped: { ...refused('endpoint', 'UNBLOCKED'), ending: 'stopped', work: ['XREADGROUP jobs'] },
 };
 
-function code(line: string): string {
+/** @param listings receives the code that is too long for a table's cell */
+function code(line: string, listings: string[]): string {
   const lines = line.split('\n');
-  const isShort = lines.length === 1 || line.startsWith('spring.');
-  return isShort
-    ? lines.map((one) => `\`${one.replaceAll('|', '\\|')}\``).join(', ')
-    : `*${lines.length} lines of code*`;
+  if (lines.length === 1 || line.startsWith('spring.'))
+    return lines.map((one) => `\`${one.replaceAll('|', '\\|')}\``).join(', ');
+  if (!listings.includes(line)) listings.push(line);
+  return `*Listing ${listings.indexOf(line) + 1} below*`;
 }
+
+const listed = (listings: readonly string[]): string[] =>
+  listings.flatMap((listing, i) => [`\nListing ${i + 1}:\n`, '```', listing, '```']);
 
 /** The page's introduction says this. */
 const USUAL_PLACE = 'Add this to the options of its client.';
@@ -72,22 +76,24 @@ function cure(entry: CatalogEntry, failure: FailureKind, recognized: Recognized)
     .filter(({ line, words }) => line || words[0]?.startsWith('No cure'));
 }
 
-/** One row for all failures that have the same cure. What follows a step's instruction is said only once. */
+/** One row for all failures that have the same cure. What follows a step's instruction is said only once. Long code follows the rows. */
 function rowsOf(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string[] {
   const cured = failures
     .map((failure) => ({ name: FAILURE_KINDS[failure], steps: cure(entry, failure, recognized) }))
     .filter(({ steps }) => steps.length > 0);
   const said = new Set<string>();
+  const listings: string[] = [];
   const cell = ({ words: [instruction, ...remarks], line }: Step): string => {
     const fresh = remarks.filter((remark) => !said.has(`${instruction} ${remark}`));
     for (const remark of remarks) said.add(`${instruction} ${remark}`);
-    return [instruction !== USUAL_PLACE && instruction, ...fresh, line && code(line)]
+    return [instruction !== USUAL_PLACE && instruction, ...fresh, line && code(line, listings)]
       .filter(Boolean)
       .join(' ');
   };
-  return [...Map.groupBy(cured, ({ steps }) => JSON.stringify(steps)).values()].map(
+  const rows = [...Map.groupBy(cured, ({ steps }) => JSON.stringify(steps)).values()].map(
     (same) => `| ${same.map(({ name }) => name).join('; ')} | ${same[0]?.steps.map(cell).join('<br>')} |`,
   );
+  return [...rows, ...listed(listings)];
 }
 
 function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string {
@@ -108,7 +114,7 @@ const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirect = [] 
   [endpoint?.timeout ?? '', endpoint?.readOnly ?? ''].flatMap((option) => {
     const forms = indirect
       .filter(({ carries }) => carries.test(option))
-      .map(({ line }) => code(line(option)));
+      .map(({ line }) => `\`${line(option)}\``);
     return forms.length > 0 ? [`| ${title} | \`${/\w+/.exec(option)}\` | ${forms.join('<br>')} |`] : [];
   }),
 );

@@ -128,9 +128,7 @@ export const SIDEKIQ: Framework = {
   cures: {
     silentEndpoint: [
       {
-        how: text(
-          'Set this timeout, which is its default, in Sidekiq.configure_server and configure_client.',
-        ),
+        how: text('Set this timeout in Sidekiq.configure_server and configure_client.'),
         line: (wait) => `config.redis = { timeout: ${Math.max(wait, 2) + 1} }`,
       },
     ],

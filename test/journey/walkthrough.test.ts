@@ -10,6 +10,7 @@ const STEPS = [
   'Break something',
   'Repair it',
   'Drill your program',
+  'Check your Compose file',
   'Build one by hand',
 ] as const;
 

@@ -27,7 +27,15 @@ const commandsIn = (told = '') => [...told.matchAll(/\(command:([\w.]+)\)/g)].ma
 describe('the walkthrough', () => {
   it('is one, from creating to the exercises', () => {
     expect(walkthroughs).toHaveLength(1);
-    expect(steps.map(({ id }) => id)).toEqual(['create', 'watch', 'break', 'mend', 'drill', 'learn']);
+    expect(steps.map(({ id }) => id)).toEqual([
+      'create',
+      'watch',
+      'break',
+      'mend',
+      'drill',
+      'compose',
+      'learn',
+    ]);
   });
 
   it('leaves something to repair: a drill would undo its own fault', () => {

@@ -59,6 +59,7 @@ test('the VSIX holds what is needed and nothing else', () => {
     'media/icon.png',
     'media/redis-topology.schema.json',
     'media/walkthrough/break.svg',
+    'media/walkthrough/compose.svg',
     'media/walkthrough/create.svg',
     'media/walkthrough/mend.svg',
     'media/walkthrough/watch.svg',

@@ -112,13 +112,13 @@ async function startPrograms(
   };
 }
 
-function expectSurvived(
+function expectRecovered(
   wanted: readonly Program[],
   fault: string,
   { programs, lostWrites }: DrillResult,
 ): void {
   // If the master took writes of the test clients with it, no program can be said to have lost none.
-  const verdict = lostWrites === 0 ? 'survived' : expect.not.stringMatching('failed');
+  const verdict = lostWrites === 0 ? 'survived' : expect.stringMatching(/^(survived|unknown)$/);
   expect
     .soft(
       wanted.map(({ name }) => programs.find((program) => program.name === name)),
@@ -145,12 +145,12 @@ async function drillDirectly(shape: keyof typeof SHAPES, wanted: readonly Progra
     await working();
     const { stdout, stderr } = await cli('drill', name, '--fault', fault, '--json');
     expect(stdout, stderr).toContain('programs');
-    expectSurvived(wanted, fault, JSON.parse(stdout));
+    expectRecovered(wanted, fault, JSON.parse(stdout));
   }
 }
 
 test.each(['sentinel', 'cluster'] as const)(
-  '%s: it survives a killed and a frozen master',
+  '%s: it works again after a killed and a frozen master',
   { ...LONG, tags: ['release'] },
   (shape) => drillDirectly(shape, PROGRAMS),
 );
@@ -166,7 +166,7 @@ async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {
   const working = await startPrograms(wanted, async (library) => endpointCode(library, redis.env.REDIS_PORT));
   for (const fault of FAULTS) {
     await working();
-    expectSurvived(
+    expectRecovered(
       wanted,
       fault,
       await redis.drill({ fault, oldConnections: fault === 'kill' ? 'silent' : 'keep' }),
@@ -174,12 +174,12 @@ async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {
   }
 }
 
-test('through an endpoint, it survives a killed and a frozen master', LONG, () =>
+test('through an endpoint, it works again after a killed and a frozen master', LONG, () =>
   drillThroughEndpoint(PROGRAMS),
 );
 
 test.each(['sentinel', 'cluster', 'endpoint'] as const)(
-  '%s: the code for go-redis survives a killed and a frozen master',
+  '%s: the code for go-redis works again after a killed and a frozen master',
   { timeout: 600_000, tags: ['release', 'linux'] },
   (way) => (way === 'endpoint' ? drillThroughEndpoint(GO_PROGRAMS) : drillDirectly(way, GO_PROGRAMS)),
 );

@@ -21,6 +21,7 @@ test('the help begins with three examples, lists every command once, and fits 80
   const help = await answerTo('--help');
   const { commands } = await createProgram();
   expect(COMMAND_NAMES.toSorted()).toEqual([...commands.map((one) => one.name()), 'help'].sort());
+  expect(help.match(/(?<=^ {2})[a-z][\w-]*/gm)?.sort()).toEqual(COMMAND_NAMES.toSorted());
   expect(help.slice(0, help.indexOf('\n  up ')).match(/\$ redis-topology-lab /g)).toHaveLength(3);
   expect(help.split('\n').filter(({ length }) => length > 80)).toEqual([]);
 });

@@ -130,8 +130,12 @@ async function expectCured(expect: ExpectStatic, program: Program & Variant): Pr
       quietSeconds,
     ),
   ]);
-  const isIncurable = program.incurable?.test(after.report) && codeBlocks(after.report).length === 0;
-  expect(isIncurable ? 0 : after.code, `${blocks.join('\n')}\n${after.said}`).toBe(0);
+  if (program.incurable && after.code === 1) {
+    expect(after.report).toMatch(program.incurable);
+    expect(codeBlocks(after.report), after.said).toEqual([]);
+  } else {
+    expect(after.code, `${blocks.join('\n')}\n${after.said}`).toBe(0);
+  }
   expect(after.longestGapMs, after.said).toBeLessThan(holdMs);
   expect(complaints).toEqual([]);
 }
@@ -147,13 +151,14 @@ export function testWithoutEntry(title: string, program: Program): void {
 export function testEntry(title: string, program: Program): void {
   const tested = [...FRAMEWORKS, ...CLIENT_LIBRARIES].find((entry) => entry.title === title)?.tested;
   if (!tested) throw new Error(`The catalog has no tested entry ${title}`);
+  const cures = program.incurable ? 'cures, but for what it calls incurable,' : 'cures';
   describe(title, () => {
     for (const failure of tested.cures)
-      test(`the printed code cures ${failure}`, LONG, ({ expect }) =>
+      test(`the printed code ${cures} ${failure}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, title, failure }),
       );
     for (const variant of program.variants ?? [])
-      test(`the printed code cures ${variant.failure} ${variant.title}`, LONG, ({ expect }) =>
+      test(`the printed code ${cures} ${variant.failure} ${variant.title}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, ...variant }),
       );
     for (const failure of tested.survives ?? [])

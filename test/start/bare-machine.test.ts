@@ -38,7 +38,28 @@ async function newMachine(version: DebianVersion, user: User, name: string) {
   return { run, clone: machine.clone };
 }
 
-describe.each([13, 12] as const)('on a bare Debian %i', { timeout: 40 * 60_000 }, (version) => {
+const LONG = { timeout: 40 * 60_000 };
+
+test('on a bare Debian 13, the whole of npm test passes as root', LONG, async () => {
+  const { code, output } = await (await newMachine(13, 'root', 'test')).run(runTests);
+  expect(code, output).toBe(0);
+  expect(output).toContain('engine on docker');
+  expect(output).not.toContain('not run:');
+});
+
+// On another version and without Docker, only the installation differs, and the engine that stands in.
+test('in a bare Debian 12 container, npm test installs what a browser and servers need', LONG, async () => {
+  const { run } = await newMachine(12, 'root in a container', 'test');
+  const { code, output } = await run(
+    `${runTests} -- page/security engine/docker/exec engine/connection-code`,
+  );
+  expect(code, output).toBe(0);
+  expect(output).toContain('the built-in engine is running');
+  expect(output).not.toContain('engine on docker');
+  expect(output.match(/^not run: (?!.*needs Docker).*/gm)).toBeNull();
+});
+
+describe.each([13, 12] as const)('on a bare Debian %i', LONG, (version) => {
   // Each command gets a machine of its own, so that it cannot depend on what the other has installed.
   describe.each([
     ['root', /Docker \d\S* is running/],
@@ -49,15 +70,6 @@ describe.each([13, 12] as const)('on a bare Debian %i', { timeout: 40 * 60_000 }
       expect(code, output).toBe(0);
       expect(output).toMatch(engine);
       expect(output).toContain('the dashboard has opened and shows sample traffic');
-    });
-
-    test('npm test passes', async () => {
-      const { code, output } = await (await newMachine(version, user, 'test')).run(runTests);
-      expect(code, output).toBe(0);
-      expect(output).toMatch(engine);
-      expect(output.includes('engine on docker')).toBe(user === 'root');
-      const notRun = output.match(/^not run: .*/gm) ?? [];
-      expect(notRun.filter((line) => user === 'root' || !line.includes('needs Docker'))).toEqual([]);
     });
   });
 

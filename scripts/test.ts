@@ -89,6 +89,11 @@ live(async (atEnd, ending) => {
   if (!failed && !shard && !args.except && filters.length === 0 && title === undefined)
     for (const job of jobs) new History(resultsDir, job.set).begin(job.tier.id, job.filters);
 
+  // A title also selects long tests, and so does naming a tier such as `journey`.
+  const isCoreOnly =
+    title === undefined && jobs.every((job) => job.set === 'core' && job.tier.sets.includes('core'));
+  process.env.LAB_CORE_ONLY = String(isCoreOnly);
+
   let lastWords = '';
   // Registered first, so it runs last: the summary then follows the messages of an engine being stopped.
   atEnd(async () => void (lastWords && console.log(lastWords)));

@@ -5,7 +5,7 @@ import { ensureChromium } from '../../test/lab/editor/chromium';
 import { ensureEditor } from '../../test/lab/editor/install';
 import { type Engine, findEngine } from '../../test/lab/engine';
 import { buildExtension, extensionVsix } from '../../test/lab/extension-package';
-import { ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../../test/lab/images';
+import { ensureImages, ensureNotRedis, imagesOfRun } from '../../test/lab/images';
 import { Run } from '../../test/lab/leftovers';
 import type { Say } from '../../test/lab/say';
 import { Unavailable } from '../../test/lab/unavailable';
@@ -35,7 +35,7 @@ export class Setup {
     },
     images: async (say) => {
       await pullChosenImage(say);
-      await ensureImages([...LAB_IMAGES, ...MOVING_IMAGES], say);
+      await ensureImages(imagesOfRun(), say);
       await ensureNotRedis(say);
     },
     dist: buildExtension,

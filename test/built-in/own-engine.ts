@@ -8,7 +8,7 @@ import {
   startBuiltInEngine,
 } from '../../src/docker/connection/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
-import { ensureImages, ensureNotRedis, LAB_IMAGES, MOVING_IMAGES } from '../lab/images';
+import { ensureImages, ensureNotRedis, imagesOfRun } from '../lab/images';
 import { withAnyLock } from '../lab/lock';
 import { cacheDir, projectDir } from '../lab/paths';
 import { run } from '../lab/run';
@@ -55,7 +55,7 @@ export async function startCopy(source: string, folder: string, command: readonl
  * first engine keeps its images for the next run.
  */
 export default async function ownEngine({ config }: TestProject): Promise<() => Promise<void>> {
-  const images = [...LAB_IMAGES, ...MOVING_IMAGES];
+  const images = imagesOfRun();
   const docker = { ...process.env };
   const ready = Promise.withResolvers<void>();
   const over = Promise.withResolvers<void>();

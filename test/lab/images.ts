@@ -19,6 +19,13 @@ export const LAB_IMAGES = [
 /** The images that the create wizard offers first: the moving tags of the newest versions. */
 export const MOVING_IMAGES = [...new Set(releases.flatMap(({ movingTag }) => movingTag ?? []))];
 
+/** All that the tests of `npm test` use. */
+const CORE_IMAGES = ['redis:7.0', 'redis:8.0', 'redis:8', 'valkey/valkey:9.1'];
+
+/** The images that tests may use without providing them. The runner says if it runs only the core. */
+export const imagesOfRun = (): readonly string[] =>
+  process.env.LAB_CORE_ONLY === 'true' ? CORE_IMAGES : [...LAB_IMAGES, ...MOVING_IMAGES];
+
 /** After one timeout, the registry is not tried again in this run, as each attempt can take this long. */
 const registryAnswersWithinMs = 20_000;
 let registryIsUnreachable = false;

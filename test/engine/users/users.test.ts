@@ -59,7 +59,7 @@ async function assertHealthy(id: string): Promise<void> {
 const add = async (id: string, request: Parameters<typeof prepareAddition>[2]) =>
   addNodes(fixture.monitor, await prepareAddition(fixture.monitor, id, request), work());
 
-onServers('valkey/valkey:8.1', (image) => {
+onServers('valkey/valkey:9.1', (image) => {
   test('replication: everyone may do their work and no more, also after a handover and with a replica more', {
     tags: ['core'],
   }, async () => {

@@ -36,6 +36,7 @@ export default defineConfig({
       { name: 'core', description: 'A test on servers that also runs in `npm test`.' },
       { name: 'long', description: 'A unit or page test that `npm test` has no time for.' },
       { name: 'release', description: 'Runs in `test:release` and with `--changed`, not in `test:merge`.' },
+      { name: 'weekly', description: 'Beside `release`: runs only in `test:all` and with `--changed`.' },
       { name: 'docker', description: 'Needs what the built-in engine cannot do.' },
       { name: 'prefer-docker', description: 'Runs on Docker where there is one.' },
       { name: 'posix', description: 'Needs sh, Unix sockets or file modes: not run on Windows.' },

@@ -39,7 +39,7 @@ const anyOf = (names: readonly string[]): Selection => ({
 
 const LONG_SETS: Readonly<Record<Exclude<TestSet, 'core'>, Selection>> = {
   merge: not('release'),
-  release: tag('release'),
+  release: and(tag('release'), not('weekly')),
   all: and(),
 };
 

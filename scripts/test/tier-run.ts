@@ -25,8 +25,8 @@ export interface NotRun {
 }
 
 /**
- * `core` is what `npm test` runs. `merge` is all that guards a change, the core included. `release` is the rest, and
- * `all` is both.
+ * `core` is what `npm test` runs. `merge` is all that guards a change, the core included. `release` is the rest,
+ * except for the weekly tests, and `all` is everything.
  */
 export const TEST_SETS = ['core', 'merge', 'release', 'all'] as const;
 export type TestSet = (typeof TEST_SETS)[number];

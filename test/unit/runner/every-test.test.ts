@@ -49,10 +49,15 @@ const names = (listed: readonly Listed[]): string[] =>
   listed.map(({ file, fullName }) => `${file} ${fullName}`).sort();
 
 test.each([true, false])(
-  'every test runs once, for a merge or for a release (built-in engine: %s)',
+  'every test runs once, for a merge, for a release, or weekly with the catalog (built-in engine: %s)',
   (hasBuiltIn) => {
     expect(tests.length).toBeGreaterThan(1000);
-    expect(names([...testsOf('merge', hasBuiltIn), ...testsOf('release', hasBuiltIn)])).toEqual(names(tests));
+    const weekly = tests.filter(
+      ({ file, tags }) => tags.includes('weekly') && file.includes('programs/catalog/'),
+    );
+    expect(names([...weekly, ...testsOf('merge', hasBuiltIn), ...testsOf('release', hasBuiltIn)])).toEqual(
+      names(tests),
+    );
     expect(names(testsOf('all', hasBuiltIn))).toEqual(names(tests));
   },
 );

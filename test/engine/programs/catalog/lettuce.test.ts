@@ -1,5 +1,6 @@
 // @module-tag linux
 // @module-tag release
+// @module-tag weekly
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildJavaProgram } from '../../../fixtures/java-programs';

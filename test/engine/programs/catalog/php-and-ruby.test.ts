@@ -1,5 +1,6 @@
 // @module-tag linux
 // @module-tag release
+// @module-tag weekly
 import { phpWithRedis, sidekiqCommand } from '../install-clients';
 import { scriptFile } from './script-file';
 import { DEAD_MACHINE, testEntry, WITH_PASSWORD } from './test-entry';

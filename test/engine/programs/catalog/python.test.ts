@@ -1,5 +1,6 @@
 // @module-tag linux
 // @module-tag release
+// @module-tag weekly
 import { command } from './python-command';
 import { testEntry, WITH_PASSWORD } from './test-entry';
 

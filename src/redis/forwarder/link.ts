@@ -16,28 +16,6 @@ function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
   return () => void (buffer as { transfer?(length: number): unknown }).transfer?.(0);
 }
 
-/** Kept from now, because a user's test may install fake timers while its endpoint is open. */
-const { setImmediate } = globalThis;
-
-const corked: Duplex[] = [];
-
-function flushWrites(): void {
-  for (const stream of corked.splice(0)) stream.uncork();
-}
-
-/**
- * Writes at the end of this turn of the event loop, together with all other links. Most of the cost of a write is waking
- * its receiver, which has no time to fall asleep between them.
- * @returns whether the stream takes more
- */
-function writeSoon(stream: Duplex, bytes: Buffer): boolean {
-  if (stream.writableCorked === 0 && bytes.length < LARGE_CHUNK_BYTES) {
-    stream.cork();
-    if (corked.push(stream) === 1) setImmediate(flushWrites);
-  }
-  return stream.write(bytes, releaseOf(bytes));
-}
-
 /**
  * One client's connection to one server. Bytes pass no faster than the other side takes them, and unchanged unless there is
  * a translation.
@@ -68,10 +46,10 @@ export class Link {
     this.#conversation = new Conversation(this.#listener);
     const translator = translation && new ReplyTranslator(this.#conversation, translation);
     const commands = translation && new CommandTranslator(this.#conversation, translation);
-
+    // Without a translation, writing comes first, so that the other side works while the bytes are read here.
     client.on('data', (chunk: Buffer) => {
       const bytes = commands?.translate(chunk, Date.now()) ?? chunk;
-      if (server.writable && !writeSoon(server, bytes)) {
+      if (server.writable && !server.write(bytes, releaseOf(bytes))) {
         client.pause();
         this.#listener.onPause?.(true);
       }
@@ -79,7 +57,7 @@ export class Link {
     });
     server.on('data', (chunk: Buffer) => {
       const bytes = translator?.translate(chunk, Date.now()) ?? chunk;
-      if (client.writable && !writeSoon(client, bytes)) server.pause();
+      if (client.writable && !client.write(bytes, releaseOf(bytes))) server.pause();
       if (!translator) this.#conversation.fromServer(chunk, Date.now());
     });
     server.on('drain', () => {
@@ -116,7 +94,6 @@ export class Link {
   }
 
   close(): void {
-    flushWrites();
     this.#noteServerEnd();
     this.#server.destroy();
     this.#client.destroy();
@@ -124,7 +101,6 @@ export class Link {
 
   /** From now on, the client's commands go nowhere, and its connection stays open until it gives up. */
   silence(): void {
-    flushWrites();
     if (this.#hasClientEnded) this.#client.destroy();
     this.#isSilent = true;
     this.#noteServerEnd();

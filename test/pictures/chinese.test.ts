@@ -38,6 +38,7 @@ scene(
     );
     await learner.type(1, `REPLICAOF ${await learner.address(0)}`);
     await learner.reach(chinese('Connect a second replica'));
+    await workbench.page.getByRole('treeitem').filter({ hasText: '第 2 步' }).waitFor();
     await take('zh-exercise');
     await learner.paste(HANDOUT.replicas, () => take('zh-paste'));
     await learner.paste(HANDOUT.write);

@@ -14,6 +14,7 @@ import { NEVER } from '../../domain/operation-context';
 import { OLD_CONNECTIONS, type OldConnections } from '../../domain/programs/old-connections';
 import type { Spec } from '../../domain/spec';
 import { type Text, text } from '../../domain/text';
+import { failureMessage } from '../advice';
 import { acceptedFindings } from '../arguments/accepted-findings';
 import { requestOptions } from '../arguments/request-options';
 import { type CommandRequest, requestOf, type SpecOptions, withSpecOptions } from '../arguments/spec-options';
@@ -303,6 +304,13 @@ async function run(
       out.note(`${topology.name} was kept.`);
       out.note(`For its logs: redis-topology-lab logs ${topology.name}`);
       out.note(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
-    } else await topology.remove({ ...operation, signal: NEVER });
+    } else {
+      // What is left over says nothing about the program, so its result stands.
+      await topology.remove({ ...operation, signal: NEVER }).catch((error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        out.warn(text('{0}', failureMessage(error)));
+        out.note(`The next run tries again to remove the rest of ${topology.name}.`);
+      });
+    }
   }
 }

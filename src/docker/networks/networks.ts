@@ -297,8 +297,13 @@ export interface NetworkRow {
 }
 
 /** Removes a network. No error if it does not exist. @throws Failure (also while containers use it), Cancelled. */
-export async function removeNetwork(engine: Engine, nameOrId: string, signal?: AbortSignal): Promise<void> {
-  const what = text('Network {0} could not be removed', nameOrId.slice(0, 60));
+export async function removeNetwork(
+  engine: Engine,
+  nameOrId: string,
+  signal?: AbortSignal,
+  shownAs = nameOrId,
+): Promise<void> {
+  const what = text('Network {0} could not be removed', shownAs.slice(0, 60));
   const ask = async (abortSignal: AbortSignal): Promise<void> => {
     const options = { abortSignal };
     await engine.docker.getNetwork(nameOrId).remove(options);

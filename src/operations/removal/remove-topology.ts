@@ -106,7 +106,9 @@ export async function removeByLabel(
     rows.filter((r) => r.labels[LABEL.topology] === topologyId);
   const away = containers.filter(({ facts }) => facts.machineIsAway);
   await settleAll([
-    forEachLimit(away.length > 0 ? [] : ours(networks), 1, (n) => removeNetwork(engine, n.id)),
+    forEachLimit(away.length > 0 ? [] : ours(networks), 1, (n) =>
+      removeNetwork(engine, n.id, undefined, n.name),
+    ),
     forEachLimit(ours(volumes), AT_A_TIME, (v) => removeVolume(engine, v.name)),
   ]);
   if (away.length > 0) {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ofName } from '../../../src/monitor/known-topologies';
+import { ByHand } from '../../fixtures/by-hand';
 import { COMMAND, cli, type Started, start } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { serverImage } from '../../lab/chosen-image';
@@ -37,6 +38,23 @@ test('a program gets a topology of its own, which is gone when it has ended, and
     stderr: '',
   });
   expect(await fixture.leftovers(stdout.split(' ')[0] ?? '')).toEqual([]);
+});
+
+test('the exit code is also passed on if a container of the program keeps the network from being removed', {
+  tags: ['docker', 'posix'],
+}, async () => {
+  const hand = new ByHand();
+  onTestFinished(() => hand.dispose());
+  await hand.run('app', 'redis:8.0');
+  const program = `echo $REDIS_TOPOLOGY; docker network connect $REDIS_TOPOLOGY ${hand.name('app')} && exit 7`;
+  const { code, stdout, stderr } = await cli('run', '--replicas', '0', ...IMAGE, '--', 'sh', '-c', program);
+  const name = stdout.trim();
+  await hand.docker('network', 'disconnect', name, hand.name('app'));
+  expect.soft(code).toBe(7);
+  expect.soft(stderr).toContain(`Network ${name} could not be removed`);
+  expect.soft(stderr).toContain('The next run tries again');
+  expect(await cli('run', '--replicas', '0', ...IMAGE, '--', 'true')).toMatchObject({ code: 0 });
+  expect(await fixture.leftovers(name)).toEqual([]);
 });
 
 /** A program that runs until it is told to end. It counts how often it is told. */

@@ -1,39 +1,18 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Client } from '@modelcontextprotocol/sdk/client/index.js';
 import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
 import type { Metafile } from 'esbuild';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 
-const project = join(__dirname, '../../..');
-/** A copy of the project, since other tests and a running editor use the original's `dist`. */
-const root = realpathSync(mkdtempSync(join(tmpdir(), 'package-')));
-const NOT_COPIED = ['.git', '.lab', 'dist', 'dist-npm', 'node_modules', 'test-results'];
+/** The runner has made its production build. */
+const root = join(__dirname, '../../..');
 const node = process.execPath;
 /** What is loaded when it is first needed. */
 const PART = /^dist\/part-[\w-]+\.js$/;
-
-beforeAll(() => {
-  for (const name of readdirSync(project).filter((one) => !NOT_COPIED.includes(one)))
-    cpSync(join(project, name), join(root, name), { recursive: true });
-  symlinkSync(join(project, 'node_modules'), join(root, 'node_modules'), 'junction');
-  execFileSync(node, ['scripts/build.mjs', '--production'], { cwd: root });
-}, 60_000);
-afterAll(() => rmSync(root, { recursive: true }));
 
 test('the VSIX holds what is needed and nothing else', () => {
   const listed = execFileSync(node, ['node_modules/@vscode/vsce/vsce', 'ls', '--no-dependencies'], {
@@ -77,7 +56,6 @@ test('the VSIX holds what is needed and nothing else', () => {
 }, 60_000);
 
 test('the notices name every package that is in a bundle, with its license, and no other', () => {
-  // The path of a package is absolute if the temporary folder is on another drive.
   const read = (file: string) => readFileSync(resolve(root, file), 'utf8');
   const metafiles = JSON.parse(read('dist/metafiles.json')) as Metafile[];
   const outputs = metafiles.flatMap((one) => Object.entries(one.outputs));

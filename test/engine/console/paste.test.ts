@@ -57,14 +57,18 @@ test('the handout does the replication exercise, and a pasted flush asks first a
   await me.followAdvice(0, `replicaof ${me.address(0)}`, 'cannot replicate itself');
   await me.followAdvice(1, `slave of ${me.address(0)}`, 'Write SLAVEOF as one word');
 
-  expect((await me.type(0, 'debug sleep 1')).says).toContain('Pause Node');
-
   // After the exercise, a chain is no mistake, and does not stop the paste.
   const chain = `${me.node(2).name}> slaveof ${me.address(1)}\n${me.node(2).name}> get syw`;
   expect((await me.paste(chain)).map(({ reply }) => reply)).toEqual([['OK'], ['"gogo"']]);
   const migrate = `migrate ${me.address(1)} syw 0 5000 copy replace`;
   expect((await me.type(0, `${migrate} auth theirs`)).says).toContain('Repeat MIGRATE without AUTH');
   expect((await me.type(0, `${migrate} auth2 nobody theirs`)).says).toContain('needs its own password');
+});
+
+// Our servers allow DEBUG on local connections, which all are on the built-in engine.
+test('a refused DEBUG SLEEP points to Pause Node', { tags: ['docker'] }, async () => {
+  await begin('replication');
+  expect((await me.type(0, 'debug sleep 1')).says).toContain('Pause Node');
 });
 
 test('the handout does the Sentinel exercise, whichever replica is promoted', {

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startContainer } from '../../../src/docker/containers/containers';
 import { exec, openExec, openTunnel } from '../../../src/docker/exec/exec';
 import { Cancelled, Failure } from '../../../src/domain/failure';
@@ -20,7 +20,8 @@ beforeAll(async () => {
     'nc -ll -p 7777 -e cat & redis-server --port 6379 --save "" & sleep 600',
   ]);
   await startContainer(lab.engine, id);
-  await sleep(500);
+  const ping = async () => (await exec(lab.engine, id, ['redis-cli', 'PING'])).stdout;
+  await vi.waitFor(async () => expect(await ping()).toBe('PONG\n'), { timeout: 30_000 });
 });
 afterAll(() => lab.cleanUp());
 

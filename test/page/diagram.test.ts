@@ -9,12 +9,12 @@ import { copying, replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { linkDown, onMachines, paused, stopped, unreachable } from './snapshots/states';
 
-const { open } = pages();
+const { open, shared } = pages();
 const row = (o: Opened, name: string) => shape(o).locator(`.node:has([data-node$="/${name}"])`);
 const selected = (o: Opened) => shape(o).locator('.node.sel [data-node]').getAttribute('data-node');
 
 test('each node has its role, offset and lag in its row', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(cluster());
   expect(await row(o, 'orders-7000').textContent()).toMatch(
     /orders-7000master.*5,461 slots333,402 keys412\/soffset 4,812,338/,
@@ -23,11 +23,10 @@ test('each node has its role, offset and lag in its row', async () => {
   await o.show(copying());
   expect(await row(o, 'cache-6380').textContent()).toContain('copying, 38 %');
   expect(await o.offences()).toEqual([]);
-  await o.close();
 });
 
 test('the state of each node is told by shape and in words', async () => {
-  const o = await open();
+  const o = await shared();
   let snapshot = withNode(replication(4), 'cache-6380', stopped);
   await o.show(snapshot);
   const broken = shape(o).locator('.flow.cut');
@@ -46,7 +45,6 @@ test('the state of each node is told by shape and in words', async () => {
   );
   expect(await label('cache-6382')).toContain('disconnected from its master for 4.0 s (warning)');
   expect(await row(o, 'cache-6383').textContent()).toContain('paused');
-  await o.close();
 });
 
 test('in a Swarm, each node has its machine in its row and in the table', async () => {
@@ -62,7 +60,7 @@ test('in a Swarm, each node has its machine in its row and in the table', async 
 });
 
 test('dashes move while clients write, not for what the servers themselves send', async () => {
-  const o = await open();
+  const o = await shared();
   const snapshot = sentinel();
   for (const [bytesPerSecond, still] of [
     [0, 1],
@@ -72,11 +70,10 @@ test('dashes move while clients write, not for what the servers themselves send'
     await o.show(snapshot, {}, { history: writing(fiveMinutes(snapshot), bytesPerSecond) });
     expect(await shape(o).locator('.flow.still').count(), `${bytesPerSecond} B/s`).toBe(still);
   }
-  await o.close();
 });
 
 test('from each sentinel a band leads to the node that it calls master', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(sentinel());
   const ends = () =>
     shape(o)
@@ -90,7 +87,6 @@ test('from each sentinel a band leads to the node that it calls master', async (
   await o.show(midFailover());
   expect(new Set(await ends()).size).toBe(2);
   expect(await shape(o).locator('.calls .band.down').count()).toBe(2);
-  await o.close();
 });
 
 test('a click or Enter opens a node in the side panel, arrow keys move between nodes, Escape leads back', async () => {
@@ -161,7 +157,7 @@ test('a node has the menu of its row in the tree, by right-click and by its butt
 });
 
 test('a shard keeps its tint whoever is its master', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(cluster());
   const tints = () =>
     shape(o)
@@ -170,7 +166,6 @@ test('a shard keeps its tint whoever is its master', async () => {
   const before = await tints();
   await o.show(withNode(cluster(), 'orders-7000', stopped));
   expect(await tints()).toEqual(before);
-  await o.close();
 });
 
 test('up to a dozen shards show every node with its offset, in several rows if need be', async () => {
@@ -286,7 +281,7 @@ test('the table has every node with its numbers; it is sorted by any of them and
 });
 
 test('a replica of a replica is indented beneath it, and says whose it is', async () => {
-  const o = await open();
+  const o = await shared();
   const answer = replicaAnswer(ipOf(2), 6381, 100);
   await o.show(withNode(replication(), 'cache-6380', (n) => ({ ...n, answer })));
   expect(await shape(o).locator('.name').allTextContents()).toEqual([
@@ -299,7 +294,6 @@ test('a replica of a replica is indented beneath it, and says whose it is', asyn
   const left = async (name: string) => (await node(o, name).boundingBox())?.x ?? 0;
   expect(await left('cache-6380')).toBeGreaterThan((await left('cache-6381')) + 20);
   await o.page.screenshot({ path: 'test-results/page/chain.png' });
-  await o.close();
 });
 
 test('a stopped node is started from its card', async () => {

@@ -1,4 +1,4 @@
-import { beforeAll } from 'vitest';
+import { afterAll, beforeAll } from 'vitest';
 import { type Opened, type Options, type Pages, startPages } from './browse';
 import type { Bundle } from './bundle';
 
@@ -10,12 +10,25 @@ export const NO_CONSOLE: Options = { consoleLayout: { isHidden: true } };
 /** One browser and one server for all test files that run one after another in a process. */
 let started: Promise<Pages> | undefined;
 
-/** Starts browser and server before the tests unless they are running. @returns what opens pages */
-export function pages(): { open: (options?: Options) => Promise<Opened>; bundle: () => Bundle } {
+interface Opener {
+  readonly open: (options?: Options) => Promise<Opened>;
+  /** One page for those tests of a file that only show snapshots and read them. They do not close it. */
+  readonly shared: () => Promise<Opened>;
+  readonly bundle: () => Bundle;
+}
+
+/** Starts browser and server before the tests unless they are running. */
+export function pages(): Opener {
   let all: Pages;
+  let shared: Opened | undefined;
+  afterAll(() => shared?.close());
   beforeAll(async () => {
     started ??= startPages();
     all = await started;
   });
-  return { open: (options) => all.open(options), bundle: () => all.bundle };
+  return {
+    open: (options) => all.open(options),
+    shared: async () => (shared ??= await all.open()),
+    bundle: () => all.bundle,
+  };
 }

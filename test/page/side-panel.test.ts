@@ -11,7 +11,7 @@ import { midFailover, sentinel, sentinelNode, view } from './snapshots/sentinel'
 import { locked, paused, stopped } from './snapshots/states';
 import { failover, happened, many } from './snapshots/timeline';
 
-const { open } = pages();
+const { open, shared } = pages();
 const sentences = (o: Opened) => sidePanel(o).locator('.log > .entry > .what').allTextContents();
 const labels = (o: Opened) =>
   sidePanel(o)
@@ -21,7 +21,7 @@ const labels = (o: Opened) =>
 const status = (o: Opened) => sidePanel(o).locator('.running');
 
 test('what happened stands newest first, under its day, with its time', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(sentinel(), {}, { timeline: happened });
   expect(await sentences(o)).toEqual([
     'sessions-6380 became master',
@@ -35,7 +35,6 @@ test('what happened stands newest first, under its day, with its time', async ()
   expect(await sidePanel(o).locator('time').first().textContent()).toBe('12:04');
   expect(await sidePanel(o).locator('time').first().getAttribute('title')).toBe('2026-11-22 12:04:27.000');
   expect(await o.offences()).toEqual([]);
-  await o.close();
 });
 
 test('a failover unfolds into its steps, with times after its cause; a pin of the chart leads to it', async () => {
@@ -118,11 +117,10 @@ test('it is copied as text, with its steps; without a clipboard the text is ther
 });
 
 test('a hundred entries are in the document at most', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(sentinel(), {}, { timeline: many(160) });
   expect(await sidePanel(o).locator('.entry').count()).toBe(100);
   await expect.poll(() => sidePanel(o).textContent()).toContain('60 older entries are hidden');
-  await o.close();
 });
 
 test('an unchanged activity is not drawn again', { tags: ['long'] }, async () => {
@@ -153,7 +151,7 @@ test('an unchanged activity is not drawn again', { tags: ['long'] }, async () =>
 });
 
 test('a failover that is under way has its stages on top', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(sentinel(), {}, { timeline: happened });
   expect(await sidePanel(o).locator('[aria-current=step]').count()).toBe(0);
   await o.show(midFailover(), {}, { timeline: happened });
@@ -164,7 +162,6 @@ test('a failover that is under way has its stages on top', async () => {
     .poll(() => sidePanel(o).locator('[aria-current=step]').textContent())
     .toContain('redirect the other replicas');
   expect(await sidePanel(o).locator('li.done').count()).toBe(4);
-  await o.close();
 });
 
 test('the chart has a gap where nobody watched, but not between two slow rounds', async () => {
@@ -173,10 +170,9 @@ test('the chart has a gap where nobody watched, but not between two slow rounds'
     const at = secondsAgo.map((seconds) => NOW - seconds * 1000);
     const series = { at, value: secondsAgo.map((seconds) => (seconds === gapAt ? null : 400)) };
     const history = { [snapshot.nodes[0]?.id ?? '']: { bytesPerSecond: series, opsPerSecond: series } };
-    const o = await open();
+    const o = await shared();
     await o.show(snapshot, {}, { history });
     const path = await throughputChart(o).locator('.area .line').getAttribute('d');
-    await o.close();
     return path?.match(/M/g)?.length;
   };
   // A point stands for two seconds.

@@ -8,7 +8,7 @@ import { NOW } from './snapshots/nodes';
 import { replication } from './snapshots/replication';
 import { failover } from './snapshots/timeline';
 
-const { open } = pages();
+const { open, shared } = pages();
 
 function traffic(rate: (secondsAgo: number) => number): HistoryData {
   const ago = Array.from({ length: 300 }, (_, i) => 299 - i);
@@ -17,14 +17,13 @@ function traffic(rate: (secondsAgo: number) => number): HistoryData {
 }
 
 test('a burst is named but does not set the scale; traffic that stays high does', async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(replication(), {}, { history: traffic((s) => (s > 100 && s < 108 ? 18_000 : 200)) });
   expect(await throughputChart(o).locator('.max').textContent()).toBe('500');
   expect(await throughputChart(o).locator('h2').textContent()).toContain('peak 18,000');
   await o.show(replication(), {}, { history: traffic((s) => (s < 12 ? 18_000 : 200)) });
   expect(await throughputChart(o).locator('.max').textContent()).toBe('20,000');
   expect(await throughputChart(o).locator('h2').textContent()).not.toContain('peak');
-  await o.close();
 });
 
 test('an outage stays hatched at its time after recovery', async () => {
@@ -37,7 +36,7 @@ test('an outage stays hatched at its time after recovery', async () => {
 });
 
 test('a kill, a failover, a migration and a backup have different pins', async () => {
-  const o = await open();
+  const o = await shared();
   const operations = (['stop', 'slots', 'data'] as const).map(
     (topic, i): TimelineEntry => ({
       id: topic,
@@ -54,14 +53,12 @@ test('a kill, a failover, a migration and a backup have different pins', async (
     .locator('.pin path')
     .evaluateAll((all) => all.map((path) => path.getAttribute('d')));
   expect(new Set(drawn).size).toBe(4);
-  await o.close();
 });
 
 test('the chart is below the diagram, and only there with traffic', { tags: ['long'] }, async () => {
-  const o = await open();
+  const o = await shared();
   await o.show(replication(), {}, { history: traffic((s) => (s % 20 === 0 ? 2 : 0)) });
   expect(await throughputChart(o).count()).toBe(0);
   await o.show(replication(), {}, { history: traffic(() => 1) });
   expect(await o.page.locator('.diagram ~ .throughput-chart').count()).toBe(1);
-  await o.close();
 });

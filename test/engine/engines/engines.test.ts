@@ -79,7 +79,9 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
     await removeTopology(fixture.monitor, made.id, work());
     expect(await fixture.leftovers(made.id)).toEqual([]);
     const { Volumes } = await engine.docker.listVolumes();
-    expect((Volumes ?? []).map((v) => v.Name)).toEqual([]);
+    // What an image contains stays on record, unless this process knew it already.
+    const names = (Volumes ?? []).map((v) => v.Name);
+    expect(names.filter((name) => !name.startsWith('redis-topology-lab-image-'))).toEqual([]);
   } finally {
     await fixture.dispose();
   }

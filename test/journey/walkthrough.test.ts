@@ -43,6 +43,10 @@ journey('the walkthrough, in dark and light', 'walkthrough', async ({ workbench,
       await picture(`${kind}-${i + 1}`);
     }
   }
+  const compose = page.locator('.getting-started-step', { hasText: 'Check your Compose file' });
+  await compose.locator('.step-title').click();
+  await compose.getByRole('button', { name: 'Check Compose File…' }).click();
+  await workbench.notification(/There is no Compose file in this workspace/).waitFor();
   const first = page.locator('.getting-started-step', { hasText: STEPS[0] });
   await first.locator('.step-title').click();
   await first.getByRole('button', { name: 'Create Topology…' }).click();

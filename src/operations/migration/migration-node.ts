@@ -184,25 +184,21 @@ async function tell(
   state: SlotState,
   onWait: (node: MigrationNode) => void,
 ): Promise<void> {
+  const unanswered = (error: unknown): never => {
+    throw new Failure(text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')), {
+      why: errorMessage(error),
+      remedies: ['showLog'],
+      cause: error,
+    });
+  };
   let left = slots;
   for (let attempt = 1; ; attempt++) {
-    // While this process stood still, another may have closed these slots.
+    // While this process stood still, another may have closed these slots. Connect first, so that nothing is waited for
+    // between the proof and the commands.
+    await connection.connect(timeLimits.stalledReply).catch(unanswered);
     await node.proveLock();
-    const replies = await connection
-      .batch(
-        left.map((slot) => command(slot, state)),
-        timeLimits.stalledReply,
-      )
-      .catch((error: unknown) => {
-        throw new Failure(
-          text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')),
-          {
-            why: errorMessage(error),
-            remedies: ['showLog'],
-            cause: error,
-          },
-        );
-      });
+    const commands = left.map((slot) => command(slot, state));
+    const replies = await connection.batch(commands, timeLimits.stalledReply).catch(unanswered);
     const refused = replies.flatMap((r, i) =>
       r instanceof ServerError && !gaveItsLast(node, state, r) ? [{ error: r, slot: left[i] ?? 0 }] : [],
     );

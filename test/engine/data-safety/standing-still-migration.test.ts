@@ -3,11 +3,13 @@ import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { text as readAll } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import { runOperation } from '../../../src/app/run-operation';
+import { LockLost } from '../../../src/domain/operation-context';
 import { openSlots } from '../../../src/domain/slots/slot-owners';
 import { text } from '../../../src/domain/text';
+import { MigrationNodes, setSlots } from '../../../src/operations/migration/migration-node';
 import { succeed } from '../../fixtures/command-line';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';
@@ -70,3 +72,16 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
   },
   180_000,
 );
+
+test('no slot is opened if the lock is lost while the connection is being made', async () => {
+  const t = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
+  const [from, to] = [master(t, 0), master(t, 1)];
+  const nodes = new MigrationNodes(fixture.monitor, t, async (): Promise<void> => {
+    const hasConnected = nodes.of(to.id).control.route !== undefined;
+    if (hasConnected) throw new LockLost(text('Another operation has taken over'));
+  });
+  onTestFinished(() => nodes.close());
+  const importing = { state: 'importing', peer: nodes.of(from.id).clusterId } as const;
+  await expect(setSlots(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(LockLost);
+  expect(openSlots(await fixture.monitor.query(t.id))).toEqual([]);
+});

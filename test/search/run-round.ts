@@ -380,6 +380,8 @@ class Round implements RoundResult {
       (one) =>
         !known.has(one) &&
         !one.startsWith('network ') &&
+        // Where a node stopped is kept for later starts, until the topology is removed.
+        !one.startsWith('volume redis-topology-lab-position-') &&
         // The volume of a node comes before its container. It goes with the topology.
         !(this.#windowDied && one.startsWith('volume ')),
     );

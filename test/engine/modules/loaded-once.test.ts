@@ -158,7 +158,8 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
     nodes,
     remedy: { repair: { kind: 'startNodes', nodes } },
   });
-  expect(ended?.evidence[0]?.words).toMatch(/^Can't load module from .*redisearch\.so/);
+  // An image with several modules fails on whichever comes first.
+  expect(ended?.evidence[0]?.words).toMatch(/^Can't load module from \S+\.so: server aborting/);
   await repairer.repair(cluster, { kind: 'startNodes', nodes });
 
   await rewrite([node()]);

@@ -72,7 +72,7 @@ export function printComparison(all: readonly Compared[]): void {
   for (const { recipe, truth, rows } of all) {
     const { fine, dead, waitMs, lost, lastError } = truth;
     const own = `${fine ? 'fine' : dead ? `dead (${lastError})` : 'failed'}, ${waitMs} ms, ${lost} lost`;
-    const said = rows.map(({ verdict, silentMs, summary }) => `${verdict}, ${silentMs} ms: ${summary}`);
+    const said = rows.map((row) => `${row.name} ${row.verdict}, ${row.silentMs} ms: ${row.summary}`);
     process.stdout.write(`${recipe.name} | log: ${own} | report: ${said.join(' + ')}\n`);
   }
 }

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { applicationOn } from '../../src/app/application';
+import { deleteBackups } from '../../src/app/backup/backup';
 import { removeTopology } from '../../src/app/create/create';
 import { LABEL } from '../../src/docker/labels';
+import { listBackups } from '../../src/docker/volumes/volumes';
 import { errorMessage } from '../../src/domain/failure';
 import type { TopologySnapshot } from '../../src/domain/snapshot';
 import type { Shape } from '../../src/domain/spec';
@@ -95,6 +97,8 @@ class Round implements RoundResult {
   /** Since when everything has been well again, ms since 1970; undefined while it is not. */
   #wholeSince: number | undefined;
   #windowDied = false;
+  /** What the operations have told the user. */
+  #told = '';
   /** A drill could not reach its own keys at its end, and has said so. */
   #keysExpire = false;
 
@@ -210,6 +214,7 @@ class Round implements RoundResult {
     const result = await ended;
     over = true;
     this.#say(`  ${result.outcome} ${result.words}`);
+    this.#told += `${result.words}\n`;
     if (result.outcome === 'defect') this.wrong(`${operation}: ${result.words}`);
     if (result.outcome === 'killed') this.#windowDied = true;
     this.#taken = new Set();
@@ -370,6 +375,11 @@ class Round implements RoundResult {
   async #checkRemains(): Promise<void> {
     const engine = await this.#fixture.engine();
     const { name, nodes } = this.#topology;
+    // A start keeps data that it would overwrite in a backup. If it has said so, that backup is the user's.
+    const announced = (await listBackups(engine)).saved.filter(
+      (one) => one.topology.name === name && this.#told.includes(`is in the backup “${one.name}”`),
+    );
+    await deleteBackups(this.#app.monitor, announced, work());
     const saved = await savedVolumes(engine, name);
     const containers = await engine.docker.listContainers({ all: true, filters: { label: [LABEL.held] } });
     const held = containers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name?.startsWith(name)));

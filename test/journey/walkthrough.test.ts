@@ -25,7 +25,7 @@ async function pictureWidth(workbench: Workbench): Promise<number> {
   }
 }
 
-journey('the walkthrough, in dark and light', 'walkthrough', async ({ workbench, picture }) => {
+journey('the walkthrough, in dark and light', 'walkthrough', async ({ workbench, errors, picture }) => {
   const { page } = workbench;
   // With the side bar open, a window of this size has no room for pictures.
   await workbench.runCommand('View: Toggle Primary Side Bar Visibility');
@@ -45,6 +45,7 @@ journey('the walkthrough, in dark and light', 'walkthrough', async ({ workbench,
   }
   const compose = page.locator('.getting-started-step', { hasText: 'Check your Compose file' });
   await compose.locator('.step-title').click();
+  errors.expect(/There is no Compose file in this workspace/);
   await compose.getByRole('button', { name: 'Check Compose File…' }).click();
   await workbench.notification(/There is no Compose file in this workspace/).waitFor();
   const first = page.locator('.getting-started-step', { hasText: STEPS[0] });

@@ -12,7 +12,7 @@ import { text } from '../../../src/domain/text';
 import { MigrationNodes, setSlots } from '../../../src/operations/migration/migration-node';
 import { succeed } from '../../fixtures/command-line';
 import { fillSlot } from '../../fixtures/fill-slot';
-import { work } from '../../fixtures/fixture';
+import { Fixture, work } from '../../fixtures/fixture';
 import { firstSlots, master } from '../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -55,7 +55,7 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
 
     if (meanwhile === 'repaired') await succeed('repair', t.name, '--yes', '--strategy', 'finish');
     else {
-      const app = applicationOn(fixture.monitor, 'another window', 'next');
+      const app = applicationOn(new Fixture().monitor, 'another window', 'next');
       onTestFinished(() => app.sessions.dispose());
       await runOperation(app, t, { doing: text('Taking over') }, work(), async () => {});
     }

@@ -70,8 +70,9 @@ export async function drillWith(
 /** Prints a line for each program, which `--verbose` shows. */
 export function printComparison(all: readonly Compared[]): void {
   for (const { recipe, truth, rows } of all) {
-    const { fine, dead, waitMs, lost, lastError } = truth;
-    const own = `${fine ? 'fine' : dead ? `dead (${lastError})` : 'failed'}, ${waitMs} ms, ${lost} lost`;
+    const { fine, dead, waitMs, blockedMs, lost, lastError } = truth;
+    const wait = blockedMs ? `${waitMs} ms (blocked for ${blockedMs})` : `${waitMs} ms`;
+    const own = `${fine ? 'fine' : dead ? `dead (${lastError})` : 'failed'}, ${wait}, ${lost} lost`;
     const said = rows.map((row) => `${row.name} ${row.verdict}, ${row.silentMs} ms: ${row.summary}`);
     process.stdout.write(`${recipe.name} | log: ${own} | report: ${said.join(' + ')}\n`);
   }

@@ -49,6 +49,15 @@ function evaluate(code, more = {}) {
 const advised = (pattern) => fix.find((line) => pattern.test(line));
 const options = evaluate(`{ ${advised(/^\w+: /) ?? ''} }`);
 
+/** A BullMQ worker waits for jobs on a connection that it opens itself. Prints "TIME woken" for each reply there. */
+function logWakeUps() {
+  const { sendCommand } = PlainRedis.prototype;
+  PlainRedis.prototype.sendCommand = function (command, ...rest) {
+    if (command.name === 'bzpopmin') command.promise.then(() => log('woken'), logError);
+    return sendCommand.call(this, command, ...rest);
+  };
+}
+
 function createIoredis() {
   // BullMQ demands this.
   const own = work === 'queue' ? { maxRetriesPerRequest: null } : {};
@@ -110,6 +119,7 @@ const WORKS = {
   /** A unit is acknowledged when its job is added, and done when a worker has completed its job. */
   async queue() {
     const { Queue, Worker } = await import('bullmq');
+    logWakeUps();
     const settings = { connection: client, prefix: name };
     const queue = new Queue('{b}', settings).on('error', logError);
     new Worker('{b}', async () => {}, settings)

@@ -29,6 +29,8 @@ export interface Truth {
   readonly lost: number;
   /** The longest time between two units that are. */
   readonly waitMs: number;
+  /** The longest time between two replies on the connection where a worker waits for jobs; 0 without one. */
+  readonly blockedMs: number;
   /** Whether it still did not work in the end. */
   readonly dead: boolean;
   readonly lastError: string | undefined;
@@ -36,6 +38,8 @@ export interface Truth {
 
 /** A program that has done nothing for this long does not work. ms */
 const DEAD_MS = 3000;
+
+const gapsOf = (moments: readonly number[]) => moments.slice(1).map((at, i) => at - (moments[i] ?? at));
 
 export const commandOf = (recipe: Recipe): [string, ...string[]] =>
   recipe.library === 'redis-py'
@@ -49,6 +53,7 @@ export class LoggingProgram {
   readonly #done: { readonly at: number; readonly unit: string }[] = [];
   /** Units that were acknowledged before they were done. */
   readonly #accepted: string[] = [];
+  readonly #wokenAt: number[] = [];
   #lastError: string | undefined;
 
   constructor(recipe: Recipe, variables: Variables) {
@@ -64,6 +69,7 @@ export class LoggingProgram {
       const [at, result, ...words] = line.split(' ');
       if (result === 'ok') this.#done.push({ at: Number(at), unit: words.join(' ') });
       else if (result === 'accepted') this.#accepted.push(words.join(' '));
+      else if (result === 'woken') this.#wokenAt.push(Number(at));
       else this.#lastError = words.join(' ');
     });
     createInterface(child.stderr).on('line', (line) => {
@@ -100,10 +106,10 @@ export class LoggingProgram {
       )
         kept.push(at);
     kept.sort((a, b) => a - b);
-    const moments = [from, ...kept.filter((at) => at > from), to];
-    const waits = moments.slice(1).map((at, i) => at - (moments[i] ?? at));
+    const waits = gapsOf([from, ...kept.filter((at) => at > from), to]);
+    const blockedMs = Math.max(0, ...gapsOf(this.#wokenAt.filter((at) => at > from && at <= to)));
     const dead = (waits.at(-1) ?? 0) > DEAD_MS;
-    return { lost: lost.size, waitMs: Math.max(...waits), dead, lastError: this.#lastError };
+    return { lost: lost.size, waitMs: Math.max(...waits), blockedMs, dead, lastError: this.#lastError };
   }
 }
 

@@ -45,7 +45,10 @@ function expectTruth(all: readonly Compared[]): void {
     if (work !== 'queue')
       expect.soft(lost, `lost by ${name} at least`).toBeLessThanOrEqual(truth.lost + unseen);
     const waitMs = Math.max(...rows.map(({ silentMs }) => silentMs));
-    expect.soft(Math.abs(waitMs - truth.waitMs), `wait of ${name}`).toBeLessThanOrEqual(WAIT_TOLERANCE_MS);
+    // A worker may complete jobs again before its blocking connection is back.
+    const longestMs = Math.max(truth.waitMs, truth.blockedMs);
+    expect.soft(waitMs, `wait of ${name}`).toBeGreaterThanOrEqual(truth.waitMs - WAIT_TOLERANCE_MS);
+    expect.soft(waitMs, `wait of ${name}`).toBeLessThanOrEqual(longestMs + WAIT_TOLERANCE_MS);
   }
   // A program that switches just as the old master answers gets a range, but the report must not hedge for all of them.
   const losers = all.filter(({ truth }) => truth.lost > 1).flatMap(({ rows }) => rows);

@@ -129,10 +129,12 @@ export class ConsoleModel {
   load(): void {
     if (this.replay !== 'needed') return;
     this.replay = 'asked';
+    // By a second attempt, the extension may have this page's own input, which must not be added twice.
+    const isOwnInput = this.keptUnsent !== '';
     void this.call({ name: 'console', action: 'replay' }, () => {
       this.replay = 'failed';
     }).then((unsent) => {
-      if (typeof unsent === 'string' && unsent !== '') {
+      if (!isOwnInput && typeof unsent === 'string' && unsent !== '') {
         this.keptUnsent = unsent;
         this.edit([unsent, this.draft].filter(Boolean).join('\n'));
       }

@@ -96,9 +96,16 @@ export class ConsoleSession {
     return this.#observer.commands(this.#find(nodeId).node);
   }
 
-  /** What was in the input, without passwords. VS Code discards the page of a dashboard that is out of sight. */
-  get unsent(): string {
-    return this.#unsent
+  /**
+   * Sends the earlier entries again: VS Code discards the page of a dashboard that is out of sight.
+   * @returns what was in that page's input, without passwords
+   * @throws Failure
+   */
+  async replay(): Promise<string> {
+    // Read it first: while the entries load, the new page may replace it with its own input.
+    const unsent = this.#unsent;
+    await this.#transcript.replay();
+    return unsent
       .split('\n')
       .map((line) => maskLine(line, this.#passwords).line)
       .join('\n');

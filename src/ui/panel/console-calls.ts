@@ -1,7 +1,6 @@
 import { type Confirm, ConsoleSession } from '../../app/console/session';
 import { hasWorked } from '../../domain/console/entry';
 import { getOrCreate } from '../../domain/util/cache';
-import { transcriptOf } from '../../monitor/transcript';
 import type { ConsoleCall } from '../../protocol';
 import type { CommandContext } from '../command-context';
 import { confirm } from '../commands/dialogs/confirm';
@@ -29,8 +28,7 @@ export async function runConsoleCall(
   );
   switch (call.action) {
     case 'replay':
-      await transcriptOf(context.monitor, topologyId).replay();
-      return session.unsent;
+      return session.replay();
     case 'keep':
       return session.keepUnsent(call.unsent);
     case 'commands':

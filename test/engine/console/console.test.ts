@@ -199,9 +199,16 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
     ])
       await me.type(0, line);
     me.session.keepUnsent(`GET a\nn1> auth kept-s3cret\nredis-cli -a ${PASSWORD} ping`);
-    expect(me.session.unsent).toBe('GET a\nn1> auth •••\nredis-cli -a ••• ping');
+    expect(await me.session.replay()).toBe('GET a\nn1> auth •••\nredis-cli -a ••• ping');
     expect(JSON.stringify(me.seen).match(/.{0,40}(s3cret|[\da-f]{64})/g)).toBeNull();
     expect(await onMaster('ACL USERS')).toContain('u');
+  });
+
+  test('a page that loads gets the earlier input, not what was typed while it waited', async () => {
+    me.session.keepUnsent('GET earlier');
+    const loading = me.session.replay();
+    me.session.keepUnsent('INCR meanwhile');
+    expect(await loading).toBe('GET earlier');
   });
 
   const DESTRUCTIVE = [

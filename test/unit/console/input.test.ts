@@ -17,6 +17,8 @@ async function openConsole() {
   const ends = new Map<string, (result: CallResult) => void>();
   const ask = async (call: ConsoleCall): Promise<CallResult> => {
     calls.push(call);
+    if (call.action === 'replay')
+      return { ok: true, value: calls.findLast((one) => one.action === 'keep')?.unsent };
     if (call.action !== 'run') return { ok: true, value: call.action === 'commands' ? LIST : undefined };
     sent.push(`${call.node.slice(2)}> ${call.line}`);
     return new Promise((resolve) => ends.set(call.line, resolve));
@@ -56,6 +58,15 @@ test('lines that return while the console is on another node keep their own', as
   model.attend(node(1), topology);
   await end('INCR a', false);
   expect(model.draft).toBe('n0> DEL a');
+});
+
+test('loading the history after a paste does not copy the paste into the input', async () => {
+  const { model, calls } = await openConsole();
+  model.takePaste('incr a\nincr b');
+  await vi.waitFor(() => expect(calls.at(-1)).toMatchObject({ action: 'keep' }));
+  model.load();
+  await settled();
+  expect([model.draft, model.paste.unsent]).toEqual(['', 'incr a\nincr b']);
 });
 
 test('a proposed command deletes nothing', async () => {

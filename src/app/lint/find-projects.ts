@@ -1,6 +1,6 @@
 /** The Compose projects that some files and folders stand for. */
 import { basename, dirname, join } from 'node:path';
-import { serviceAtTop } from '../../domain/compose/read/load';
+import { misindentedService, serviceAtTop } from '../../domain/compose/read/file-layout';
 import { readYaml, valueAt } from '../../domain/compose/read/yaml-tree';
 import { Failure } from '../../domain/failure';
 import type { Log } from '../../domain/log';
@@ -69,7 +69,7 @@ export function findProjects(selection: Selection, log: Log): Found {
     // Not worth an error: a template with `{{ … }}`, which is not meant to be valid YAML,
     // and a version 1 file (without `services:`) in a subfolder, which is probably a leftover.
     return roots
-      ? paths.includes(dirname(file)) && roots.some(serviceAtTop)
+      ? paths.includes(dirname(file)) && roots.some((root) => serviceAtTop(root) ?? misindentedService(root))
       : !/\{\{|\{%|<%|\{#/.test(content);
   };
   const projects = new Map<string, FoundProject>();

@@ -141,6 +141,25 @@ test('a file of the first format cannot be read, and the message says what to ch
   expect(stdout).toMatch(/compose.yaml:1:1.*first Compose format.*“services:”/s);
 });
 
+test.each([
+  ['nothing is indented', 'services:\nreplica:\nimage: redis\n', 3],
+  ['a service is not indented', 'services:\nreplica:\n  image: redis\n', 2],
+  ['its settings are not indented', 'services:\n  replica:\n  image: redis\n', 3],
+  ['the services are a list', 'services:\n  - replica:\n      image: redis\n', 2],
+])('a file cannot be read if %s', async (_, content, line) => {
+  const { code, stdout } = await new Folder({ 'compose.yaml': content }).lint();
+  expect(code).toBe(2);
+  expect(stdout).toMatch(new RegExp(`compose.yaml:${line}:.*indent`, 's'));
+});
+
+test('a service or volume may be named image or build', async () => {
+  const { code, stdout } = await new Folder({
+    'compose.yaml': 'services: {image: {image: redis}, build: {image: redis}}',
+    'compose.override.yaml': 'services:\nvolumes: {build: {}}',
+  }).lint();
+  expect([code, stdout.trim()]).toEqual([0, 'No problems found in 1 project.']);
+});
+
 test('an empty file is named as such', async () => {
   const { notChecked } = await new Folder({ 'compose.yaml': '' }).json();
   expect(notChecked).toEqual(['compose.yaml, which defines no services']);

@@ -3,6 +3,7 @@ import { Failure } from '../../failure';
 import { type Span, type Traced, textOf, untraced } from '../../startup/traced';
 import { text } from '../../text';
 import { readEnvFile } from './env-file';
+import { misindentedService, SECTIONS, serviceAtTop } from './file-layout';
 import type { Lookup } from './interpolate';
 import { hasGap } from './interpolate';
 import { Budget, FILE_SIZE, MAX_DEPTH, tooDeep, tooLarge } from './limits';
@@ -22,9 +23,6 @@ import {
   withFields,
 } from './values';
 import { readYaml, valueAt, type YamlMap } from './yaml-tree';
-
-/** The keys at the top of a file whose entries have names. Only these are included. */
-export const SECTIONS = ['services', 'networks', 'volumes', 'configs', 'secrets', 'models'];
 
 /** Nothing is wrong with the project, but it cannot be read without the user's variables. */
 export class UnknownPath extends Failure {}
@@ -77,6 +75,13 @@ export class Loader {
           text('{0} is in the first Compose format, which Compose 2 and later reject', old.file),
           old,
           'put the services under “services:”',
+        );
+      const misindented = misindentedService(root);
+      if (misindented)
+        this.budget.refuse(
+          text('The services in {0} are not nested as Compose requires', misindented.file),
+          misindented,
+          'indent each name under “services:”, without a dash, and its settings under the name',
         );
       const own = this.#withIncluded(rootValue(root, scope), depth);
       this.roots.push(root);
@@ -227,14 +232,6 @@ export class Loader {
     return merged && withServices(merged, inLongForm);
   }
 }
-
-/** The first service of a file that has them at its top level. */
-export const serviceAtTop = (root: YamlMap): Span | undefined =>
-  valueAt(root, 'services') || valueAt(root, 'include')
-    ? undefined
-    : root.items.find(
-        ({ key, value }) => !key.startsWith('x-') && (valueAt(value, 'image') || valueAt(value, 'build')),
-      )?.whole;
 
 function withServices(document: Value, convert: (service: Value, name: string) => Value | undefined): Value {
   const section = fieldAt(document, 'services');

@@ -1,7 +1,8 @@
 /** A Compose project as its files define it (compose-spec, "Services" and "Merge and override"). */
 import { textOf } from '../../startup/traced';
 import { getOrCreate } from '../../util/cache';
-import { Loader, SECTIONS } from './load';
+import { SECTIONS } from './file-layout';
+import { Loader } from './load';
 import type { Machine, Network, Project, ProjectLabels } from './model';
 import { type ProjectContext, resourceOf, withInheritedMounts } from './mounts';
 import { profilesOf, readService } from './service';

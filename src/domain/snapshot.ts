@@ -453,6 +453,8 @@ export interface SentinelView {
   /** The reply to `SENTINEL CKQUORUM`, such as "OK 3 usable Sentinels…" or "NOQUORUM …". */
   readonly quorumVerdict: string;
   readonly downAfterMs: number;
+  /** For how long this sentinel has considered the master down; missing if it does not. */
+  readonly downForMs?: number;
   readonly failoverState: string | undefined;
 }
 

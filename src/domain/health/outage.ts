@@ -54,7 +54,7 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
   const lost = followed(data, snapshot);
   if (turnsUsAway(lost)) return undefined;
   const canFailOver = data.some(canTakeOver) && canSentinelsAct(snapshot);
-  const [course] = canFailOver ? failoverCourses(snapshot) : [];
+  const [course] = canFailOver && !isWaitingToRetry(snapshot) ? failoverCourses(snapshot) : [];
   const heir = promotedReplica(snapshot);
   return {
     sentence: sentenceOf(lost, heir, course),
@@ -65,7 +65,7 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
     since: silentSince(lost),
     cause: causeOf(lost),
     clientsSee: text('Writes fail; replicas can still be read'),
-    whatToDo: canFailOver ? underSentinels(snapshot, course) : promoteOrStart(lost, snapshot),
+    whatToDo: canFailOver ? underSentinels(lost, snapshot, course) : promoteOrStart(lost, snapshot),
     slots: [],
   };
 }
@@ -143,6 +143,18 @@ function canSentinelsAct(snapshot: TopologySnapshot): boolean {
     answer.kind === 'sentinel' && !answer.tilt ? answer.views.slice(0, 1) : [],
   );
   return views.length * 2 > all.length && views.some(({ quorumVerdict }) => quorumVerdict.startsWith('OK'));
+}
+
+/** Sentinels are asked one by one, so the leader of a failover that has just begun can be missed. ms */
+const LEADER_SHOWS_MS = 5000;
+
+/** Whether the sentinels agree that the master is down, and yet none attempts a failover. */
+function isWaitingToRetry(snapshot: TopologySnapshot): boolean {
+  const views = sentinelViews(snapshot).map(({ view }) => view);
+  return (
+    views.every(({ failoverState }) => failoverState === undefined) &&
+    views.some(({ flags, downForMs = 0 }) => flags.includes('o_down') && downForMs > LEADER_SHOWS_MS)
+  );
 }
 
 /** A node's health as views show it: being stopped is an error if that causes an outage. */
@@ -244,8 +256,14 @@ function bringBack(node: NodeSnapshot): Text {
   return container?.state === 'running' ? text('Restart {0}', name) : text('Start {0}', name);
 }
 
-function underSentinels(snapshot: TopologySnapshot, course: FailoverCourse | undefined): Text {
+function underSentinels(
+  lost: NodeSnapshot | undefined,
+  snapshot: TopologySnapshot,
+  course: FailoverCourse | undefined,
+): Text {
   if (course) return text('Wait: the sentinels are promoting a replica');
+  if (isWaitingToRetry(snapshot))
+    return text('Sentinels retry only after twice failover-timeout. {0}', promoteOrStart(lost, snapshot));
   return text(
     'Wait: the sentinels start a failover after {0} without a reply',
     formatDuration(detectionTimeMs(snapshot)),

@@ -32,6 +32,7 @@ export function sentinelView(
     quorum: Number(master.get('quorum') ?? 0),
     configEpoch: Number(master.get('config-epoch') ?? 0),
     downAfterMs: Number(master.get('down-after-milliseconds') ?? 0),
+    ...(master.has('s-down-time') && { downForMs: Number(master.get('s-down-time')) }),
     failoverState: failover === undefined || failover === 'none' ? undefined : failover,
     quorumVerdict,
     replicas: list(replicas).map(replica),

@@ -125,6 +125,8 @@ describe('SENTINEL', () => {
     '6379',
     'flags',
     'master,s_down',
+    's-down-time',
+    '1200',
     'quorum',
     '2',
     'config-epoch',
@@ -159,6 +161,7 @@ describe('SENTINEL', () => {
       flags: ['master', 's_down'],
       quorum: 2,
       configEpoch: 3,
+      downForMs: 1200,
       failoverState: 'wait_start',
     });
     expect(view.replicas).toMatchObject([{ port: 6380, linkOk: true, offset: 5 }]);

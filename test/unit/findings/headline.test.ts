@@ -70,3 +70,20 @@ test('sentinels are not said to promote a replica if none may be promoted', () =
   });
   expect(headline(topology)).toEqual(['n0 is down', 'Start n0, or use Failover…', 'no master']);
 });
+
+test('sentinels that wait before they try again are not said to promote a replica', () => {
+  const after = (downForMs: number, failoverState?: string) =>
+    headline(
+      changed(watched(), {
+        n0: stopped,
+        ...sentinelsSay({ flags: ['master', 's_down', 'o_down'], downForMs, failoverState }),
+      }),
+    );
+  expect(after(20_000)).toEqual([
+    'n0 is down',
+    'Sentinels retry only after twice failover-timeout. Start n0, or use Failover…',
+    'no master',
+  ]);
+  expect(after(200)[0]).toBe('n0 is down, a replica is taking over');
+  expect(after(20_000, 'select_slave')[0]).toBe('n0 is down, a replica is taking over');
+});

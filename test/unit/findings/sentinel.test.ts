@@ -223,3 +223,18 @@ test('a configuration file is read without its passwords', () => {
     wasSaved: false,
   });
 });
+
+test('the time since the master went down does not count against its replicas', () => {
+  const unlinked = answering(replicaWith(0, { link: 'down', linkDownSeconds: 100 }));
+  const rulesAfter = (downForMs: number) =>
+    rulesOf(
+      changed(watched(), {
+        n0: stopped,
+        n1: unlinked,
+        n2: unlinked,
+        ...all(says({ flags: ['master', 's_down', 'o_down'], downAfterMs: 5000, downForMs })),
+      }),
+    ).join();
+  expect(rulesAfter(95_000)).not.toContain('no-candidate');
+  expect(rulesAfter(10_000)).toContain('no-candidate');
+});

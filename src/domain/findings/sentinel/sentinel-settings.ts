@@ -119,15 +119,16 @@ export const noCandidate: Rule = {
   repairs: ['allowPromotion', 'repoint'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const [sentinel] = opinionsIn(snapshot);
+    const sentinels = opinionsIn(snapshot);
     // Sentinels do not know the replicas of replicas.
     const replicas = replicasIn(snapshot).filter(({ node }) => {
       const above = masterOf(node, snapshot);
       return !above || observedRole(above) !== 'replica';
     });
-    if (!sentinel || replicas.length === 0) return [];
-    // Ten times down-after-milliseconds, as in sentinelSelectSlave (sentinel.c).
-    const tooLong = (sentinel.view.downAfterMs * 10) / 1000;
+    if (sentinels.length === 0 || replicas.length === 0) return [];
+    // Ten times down-after-milliseconds before the master went down, as in sentinelSelectSlave (sentinel.c).
+    const limitsMs = sentinels.map(({ view }) => view.downAfterMs * 10 + (view.downForMs ?? 0));
+    const tooLong = Math.max(...limitsMs) / 1000;
     const never = replicas.filter(({ facts }) => facts.priority === 0);
     const late = replicas.filter(
       ({ facts }) => facts.priority !== 0 && (facts.linkDownSeconds ?? 0) > tooLong,

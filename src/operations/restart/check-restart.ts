@@ -355,7 +355,7 @@ async function tryWayBack(
   } catch (error) {
     if (!(error instanceof Rejected)) throw error;
     const note = text(
-      'You cannot downgrade in place later, because {0} cannot read the data that {1} writes ({2}).',
+      'You cannot downgrade in place later, because {0} cannot read the data or the configuration that {1} writes ({2}).',
       old,
       image,
       error.why ?? '',

@@ -210,6 +210,11 @@ test.each<[string, Record<string, Change>, RegExp]>([
     /\? Unknown: the master does not answer /,
   ],
   [
+    'the sentinels wait before they try again',
+    { n0: stopped, ...on(SENTINELS, saying({ flags: ['master', 's_down', 'o_down'], downForMs: 20_000 })) },
+    /\? Unknown: the master is down, and the sentinels wait twice failover-timeout/,
+  ],
+  [
     'a certain obstacle follows a doubt',
     { n3: saying(NO_QUORUM), n1: having({ lookup: { name: 'n0', at: 1, blocks: true } }) },
     /\? No: .*n1/,

@@ -1,6 +1,7 @@
 import { isAddress } from '../../addresses/addresses';
 import { isDown } from '../../answers/peer-reports';
 import { type Finding, replicasIn } from '../../diagnosis/rule';
+import { isWaitingToRetry } from '../../health/failover-progress';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../snapshot';
 import { text } from '../../text';
 import { dataNodes, nodeAt, observedRole } from '../../topology';
@@ -67,6 +68,11 @@ function missingVoters(snapshot: TopologySnapshot): NodeSnapshot[] {
   return opinions.some(hasVotes) ? [] : halted;
 }
 
+const WAITING_TO_RETRY: Doubt = {
+  outcome: 'violated',
+  reason: text('the master is down, and the sentinels wait twice failover-timeout before they try again'),
+};
+
 const monitoring: Definition = {
   id: 'monitoring',
   what: text('The sentinels reach the master, and agree on which node is master'),
@@ -83,6 +89,7 @@ const monitoring: Definition = {
   isSurvivable: (against, snapshot) =>
     against.length === 0 || sentinelsThat(snapshot, (one) => leadsAndSeesMaster(one, against)).length > 0,
   doubt: (snapshot) =>
+    (isWaitingToRetry(snapshot) ? WAITING_TO_RETRY : undefined) ??
     violatedOn(
       sentinelsThat(snapshot, ({ view }) => isDown(view.flags)),
       (names) => text('the master does not answer {0}', names),

@@ -161,6 +161,22 @@ test('a service outside of “services:”, beside correct ones, is named as not
   expect(stdout).not.toContain('x-base');
 });
 
+test('a service inside another one is named as not checked, but its settings are not', async () => {
+  const { code, stdout } = await new Folder({
+    'compose.yaml': [
+      'x-base: &base {image: redis}',
+      'services:',
+      '  master:',
+      '    <<: *base',
+      '    environment: {image: logo.png}',
+      '    replica: {image: redis, command: --replicaof master 6379}',
+    ].join('\n'),
+  }).lint();
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/not checked.*replica, which is indented as a setting of master/is);
+  expect(stdout).not.toMatch(/<<|environment|No replication/);
+});
+
 test('a service or volume may be named image or build', async () => {
   const { code, stdout } = await new Folder({
     'compose.yaml': 'services: {image: {image: redis}, build: {image: redis}}',

@@ -198,9 +198,7 @@ export class Linter {
     });
 
     const unchecked = joinedByService(groupBy(check.unchecked, (one) => render(one)).map(([one]) => one));
-    const strays = setup.projects
-      .flatMap(({ roots }) => roots.flatMap(strayServices))
-      .map((name) => text('{0}, which is not indented under “services:”', name));
+    const strays = setup.projects.flatMap(({ roots }) => roots.flatMap(strayServices));
     return {
       problems: problems.toSorted(
         ({ place: a }, { place: b }) =>

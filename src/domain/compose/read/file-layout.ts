@@ -1,5 +1,6 @@
 /** Where things belong in a Compose file, and how to recognize services that are somewhere else. */
 import type { Span } from '../../startup/traced';
+import { type Text, text } from '../../text';
 import { entriesOf, valueAt, type YamlEntry, type YamlMap } from './yaml-tree';
 
 /** The keys at the top of a file whose entries have names. Only these are included. */
@@ -15,9 +16,21 @@ const isServiceSetting = ({ key, value }: YamlEntry): boolean =>
 export const serviceAtTop = (root: YamlMap): Span | undefined =>
   valueAt(root, 'services') || valueAt(root, 'include') ? undefined : root.items.find(isService)?.whole;
 
-/** What looks like a service, but stands next to `services:` instead of under it. */
-export const strayServices = (root: YamlMap): string[] =>
-  root.items.filter((entry) => !SECTIONS.includes(entry.key) && isService(entry)).map(({ key }) => key);
+/** The settings of a service whose keys the user chooses, so that one of them may be `image` or `build`. */
+const FREE_FORM = ['annotations', 'depends_on', 'environment', 'extra_hosts', 'labels', 'models', 'networks'];
+
+/** Names what looks like a service, but stands next to `services:` or inside another service. */
+export function strayServices(root: YamlMap): Text[] {
+  const outside = root.items
+    .filter((entry) => !SECTIONS.includes(entry.key) && isService(entry))
+    .map(({ key }) => text('{0}, which is not indented under “services:”', key));
+  const inside = entriesOf(valueAt(root, 'services')).flatMap((service) =>
+    entriesOf(service.value)
+      .filter((entry) => !FREE_FORM.includes(entry.key) && isService(entry))
+      .map(({ key }) => text('{0}, which is indented as a setting of {1}', key, service.key)),
+  );
+  return [...outside, ...inside];
+}
 
 /** A file that has lost its indentation can still be valid YAML, and would then seem to have no services. */
 export function misindentedService(root: YamlMap): Span | undefined {

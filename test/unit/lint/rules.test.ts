@@ -454,6 +454,13 @@ const ROWS: Record<string, Row> = {
     problems: ['error announce-address replica'],
     fix: /10.5.0.10 6379\n/,
   },
+  'the only replica announces the address of its master': {
+    files: watched(MONITOR, {
+      replica: server('--replicaof 10.5.0.10 6379 --replica-announce-ip 10.5.0.10'),
+    }),
+    problems: ['error announce-address replica'],
+    fix: /10.5.0.10 6379\n/,
+  },
   'settings in capitals': {
     files: watched('SENTINEL MONITOR main 127.0.0.1 6379 2'),
     problems: ['error master-address s1,s2'],

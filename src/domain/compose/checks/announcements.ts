@@ -10,6 +10,7 @@ import type { Change } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
 import type { Member, ServerMember } from '../setup';
 import { type CheckContext, changeSetting, definitionOf, type Problem, settingText } from './check-context';
+import { linksIn } from './links';
 import { isDecidedByFiles, networkOwner, portOf, portsOf, reach } from './reach';
 
 /** A setting whose first value is a host, with the port that goes with it and the node that both are to lead to. */
@@ -151,12 +152,15 @@ export function announcementProblems(context: CheckContext): Problem[] {
   const problems = wrongAnnouncements(context);
   if (context.shape !== 'sentinel') return problems;
   // Say one of two replicas announces a wrong address: the other can still be promoted.
-  // So the problem is certain only if all replicas, or all sentinels, are unreachable.
+  // So the problem is certain only if all replicas, or all sentinels, announce an address
+  // that leads nowhere or to the master.
   const isLost = (member: ServerMember): boolean => {
     const use = announcementOf(member, context);
     const viewer = context.sentinels.find((one) => one !== member);
     const found = use && viewer && reach(context, viewer, hostOf(use), use.port).member;
-    return !found && problems.some((one) => one.member === member && !one.isUncertain);
+    const master = linksIn(context).find((link) => link.member === member)?.destination?.member;
+    const isMissed = !found || found === master;
+    return isMissed && problems.some((one) => one.member === member && !one.isUncertain);
   };
   const replicas = context.data.filter(({ start }) => settingOf(start, 'replicaof'));
   const lost = new Set<Member>(

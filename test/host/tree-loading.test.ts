@@ -18,11 +18,24 @@ describe('while VS Code is loading the tree', function () {
 
   afterEach(() => topologies.removeAll());
 
-  /** Extensions cannot ask whether a row is expanded, but the keyboard only reaches rows that are shown. */
-  async function selectLastRow(): Promise<readonly string[]> {
+  const isWithin = (topology: string, id: string | undefined): boolean =>
+    id !== undefined && (id === topology || isWithin(topology, api.view.tree.getParent(id)));
+
+  /**
+   * Extensions cannot ask whether a row is expanded, but the keyboard only reaches rows that are shown.
+   * It skips the rows of other topologies, which the engine may have too.
+   */
+  async function selectLastRow(topology: string): Promise<readonly string[]> {
     for (const command of ['list.clear', 'list.focusLast', 'list.toggleSelection'])
       await commands.executeCommand(command);
-    return api.view.selection;
+    const seen = new Set<string | undefined>();
+    for (;;) {
+      const [id] = api.view.selection;
+      if (isWithin(topology, id) || seen.has(id)) return api.view.selection;
+      seen.add(id);
+      for (const command of ['list.toggleSelection', 'list.focusUp', 'list.toggleSelection'])
+        await commands.executeCommand(command);
+    }
   }
 
   /** Runs `meanwhile` before VS Code's next request for a row's children is answered, as if the request were slow. */
@@ -72,7 +85,7 @@ describe('while VS Code is loading the tree', function () {
     const replica = await eventually('a replica’s row', () => view.tree.getChildren(master)[0]);
     await commands.executeCommand('redisTopologyLab.topologies.focus');
     await eventually('the sentinels are the last row', async () =>
-      (await selectLastRow()).includes(sentinels),
+      (await selectLastRow(topology)).includes(sentinels),
     );
 
     const loaded = delayChildrenOf(master, async () => commands.executeCommand('list.expand'));
@@ -82,7 +95,7 @@ describe('while VS Code is loading the tree', function () {
 
     // Until VS Code has finished loading, the row is expanded either way, but has no children.
     await eventually('a sentinel is the last row', async () =>
-      (await selectLastRow()).some((id) => view.tree.getParent(id) === sentinels),
+      (await selectLastRow(topology)).some((id) => view.tree.getParent(id) === sentinels),
     );
   });
 });

@@ -128,6 +128,7 @@ journey(
     await page.keyboard.press('ControlOrMeta+Home');
     await page.keyboard.insertText('# typed\n');
     await problemRows(workbench, 'master-address').filter({ hasText: 'Ln 14' }).waitFor();
+    await workbench.fullyLoaded();
     await page.keyboard.press('ControlOrMeta+S');
     await workbench.notification('Also saved sentinel.conf').waitFor();
     await expect.poll(() => page.locator('.tab.dirty').count(), { timeout: 30_000 }).toBe(0);

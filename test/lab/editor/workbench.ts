@@ -38,6 +38,13 @@ export class Workbench {
       .filter({ has: this.page.getByText(title, { exact: true }) });
   }
 
+  /** Waits for the parts that VS Code loads in idle time, such as the one that runs code actions on save. */
+  async fullyLoaded(): Promise<void> {
+    await this.page.waitForFunction(
+      () => performance.getEntriesByName('code/didCreateWorkbenchContributions/3').length > 0,
+    );
+  }
+
   /** Opens a view container by its title in the activity bar. */
   async openContainer(title: string): Promise<void> {
     const icon = this.page.locator(`.activitybar .action-item a[aria-label^="${title}"]`);

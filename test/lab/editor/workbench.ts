@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Frame, Locator, Page } from 'playwright-core';
 import { resultsDir } from '../paths';
+import { watchNextCommand } from './next-command';
 import { QuickInput } from './quick-input';
 import { webviewHolding } from './webview';
 
@@ -86,21 +87,21 @@ export class Workbench {
   /** Chooses an item from a row's context menu. For an item of a submenu, the submenu's label comes first. */
   async chooseFromMenu(row: Locator, ...path: readonly [string, ...string[]]): Promise<void> {
     for (let tries = 0; tries < 4; tries++) {
+      const logged = watchNextCommand();
       await this.clickInMenu(row, path);
-      if (!(await this.rowWasLost())) return;
+      if (!(await this.rowWasLost(await logged()))) return;
     }
     throw new Error(`the row is drawn anew at each click on ${path.join(' > ')}`);
   }
 
   /**
    * Whether the editor re-rendered the row just as it was clicked. The extension reports this, and a user tries again.
+   * Its log tells at once, whereas a busy window may show the notification much later.
    */
-  private async rowWasLost(): Promise<boolean> {
-    const toast = this.page.locator('.notification-toast').filter({ hasText: 'This item has just changed' });
-    if (!(await toast.isVisible())) {
-      await this.page.waitForTimeout(400);
-      if (!(await toast.isVisible())) return false;
-    }
+  private async rowWasLost(logged: string): Promise<boolean> {
+    const words = 'This item has just changed';
+    const toast = this.page.locator('.notification-toast').filter({ hasText: words });
+    if (!logged.includes(words) && !(await toast.isVisible())) return false;
     // Not by the palette, which closes if the editor moves the focus after the menu has gone.
     await this.dismiss(toast);
     return true;

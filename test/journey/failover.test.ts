@@ -17,16 +17,18 @@ journey('kill the master and watch the sentinels promote a replica', 'failover',
   if (!old) throw new Error('no master');
 
   // The outage ends by itself, and the engine may report the stopped container late, so all are awaited at once.
-  // The sentinels need less than a second for their part, which can be over before a picture is taken.
+  // The sentinels need less than a second for their part, which can fall between two updates of the page.
+  // Then only Activity tells of it.
   const noticed =
     /considers the master down|master is down|waiting for votes|(choosing|promoting) a replica|redirecting/;
+  const recorded = dashboard.frame.locator('.steps', { hasText: 'enough sentinels agree' });
   await Promise.all([
     Promise.all([
       dashboard.health('No master is responding').waitFor(),
       seeRow(workbench, name, 'has errors, No master is responding'),
       seeRow(workbench, old.name, 'stopped'),
     ]).then(() => picture('1-killed')),
-    dashboard.frame.getByText(noticed).first().waitFor(),
+    dashboard.frame.getByText(noticed).or(recorded).first().waitFor(),
     workbench.chooseFromMenu(rowOf(workbench, old.name), 'Kill Node'),
   ]);
   await picture('2-sentinels-notice');

@@ -13,7 +13,8 @@ import type { Log } from '../domain/log';
 import type { NodeEvidence } from '../domain/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/snapshot';
 import { homeOf, isReadOnly, runnerOf } from '../domain/sources';
-import type { Text } from '../domain/text';
+import { type Text, text } from '../domain/text';
+import { observedRole } from '../domain/topology';
 import { getOrCreate } from '../domain/util/cache';
 import { deepEqual } from '../domain/util/deep-equal';
 import { Emitter } from '../domain/util/emitter';
@@ -60,8 +61,15 @@ const AT_ONCE = 6;
 
 const NONE: readonly Finding[] = [];
 
+interface GatheredEvidence {
+  readonly container: string | undefined;
+  /** A server that was silent or stopped was asked nothing. */
+  readonly wasAnswering: boolean;
+  readonly evidence: NodeEvidence;
+}
+
 interface TopologyDiagnostics {
-  evidence: Map<string, { readonly container: string | undefined; readonly evidence: NodeEvidence }>;
+  evidence: Map<string, GatheredEvidence>;
   gatheredAt: number;
   /** The operations as they were when the evidence was gathered. */
   gatheredDuring?: TopologySnapshot['activities'];
@@ -302,7 +310,17 @@ export class Diagnostics {
     const pending = [...evaluation.since.keys()].filter(
       (seen) => !findings.some((found) => found.id === seen),
     );
-    const conditions = rules.failoverConditions(examined, findings, pending);
+    // Until a server has been asked, its missing evidence would read as "ACL is not available".
+    const isAnyUnasked = examined.nodes.some(
+      (node) => observedRole(node) && !(node.evidence && at.evidence.get(node.id)?.wasAnswering),
+    );
+    const conditions = rules
+      .failoverConditions(examined, findings, pending)
+      .map((condition) =>
+        isAnyUnasked && condition.outcome === 'notChecked'
+          ? { ...condition, reason: text('not checked yet') }
+          : condition,
+      );
     if (deepEqual([findings, notChecked, conditions], [at.findings, at.notChecked, at.conditions ?? []]))
       return;
     at.conditions = conditions;
@@ -367,7 +385,8 @@ export class Diagnostics {
         const before = at.evidence.get(node.id);
         const same = before?.container === homeOf(node) ? before?.evidence : undefined;
         const evidence = await gatherEvidence(node, same, round);
-        at.evidence.set(node.id, { container: homeOf(node), evidence });
+        const wasAnswering = observedRole(node) !== undefined;
+        at.evidence.set(node.id, { container: homeOf(node), wasAnswering, evidence });
       });
       await Promise.all(some);
     }

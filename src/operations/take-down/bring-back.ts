@@ -21,6 +21,7 @@ import { reportingWait } from '../nodes/report-wait';
 import { rest, settleAll } from '../nodes/wait';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type AfterStart, afterFailover, follow, handBack, takeOver } from './roles-at-start';
+import { cancelSuspendedFailovers } from './suspended-failover';
 
 /** How long a server may take to respond after its start, and a master to be accepted again by the others. In ms. */
 const BACK_MS = 15_000;
@@ -255,7 +256,7 @@ class Return {
       );
   }
 
-  /** Runs when all nodes have started. @throws Cancelled, LockLost */
+  /** Runs when all nodes have started. @throws Failure, Cancelled */
   async finishRoles(): Promise<void> {
     const master = this.#promoted;
     const misled = master && (await informSentinels(this.monitor, this.topology.id, master, this.operation));
@@ -271,6 +272,10 @@ class Return {
         );
         this.#remarks.push({ node: other, what });
       }
+    if (this.#underSentinels().length > 0)
+      this.#remarks.push(
+        ...(await cancelSuspendedFailovers(this.monitor, this.topology, this.nodeIds, this.operation)),
+      );
   }
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
@@ -297,6 +302,11 @@ class Return {
 
   /** The data nodes that were stopped on purpose, while sentinels and other data nodes went on. A crash stays one. */
   #watched(): NodeSnapshot[] {
+    return this.#underSentinels().filter(({ container }) => /^Exited \(0\)/.test(container?.status ?? ''));
+  }
+
+  /** The data nodes that come back to sentinels which could have replaced them meanwhile. */
+  #underSentinels(): NodeSnapshot[] {
     const { nodes, shape, exercise } = this.topology;
     const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
     const up = nodes.filter(isUp);
@@ -309,9 +319,7 @@ class Return {
       up.every(isSentinel)
     )
       return [];
-    return this.#starting.filter(
-      (node) => !isSentinel(node) && /^Exited \(0\)/.test(node.container?.status ?? ''),
-    );
+    return this.#starting.filter((node) => !isSentinel(node));
   }
 
   /** The next container may get the master's previous address, where sentinels that are still trying it would find that one. */

@@ -5,28 +5,10 @@ import { expect, test } from 'vitest';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { SERVER, UserProject } from '../../fixtures/user-project';
 
-/** Runs a service whose lookups of unknown names take 4 s: its DNS server is an unused address of its own network. */
-async function offline(
-  project: UserProject,
-  name: string,
-  script: string,
-  ...options: string[]
-): Promise<void> {
-  const silent = (await project.ip('a')).replace(/\d+$/, '250');
-  await project.run(
-    name,
-    ...['--network', project.name('net'), '--dns', silent, '--dns-search', '.'],
-    ...['--dns-opt', 'attempts:1', '--dns-opt', 'timeout:4'],
-    ...['-l', `com.docker.compose.project=${project.prefix}`, '-l', `com.docker.compose.service=${name}`],
-    ...options,
-    ...['redis:8.0', 'sh', '-c', script],
-  );
-}
-
 test('a replica that is blocked in looking up its dead master is found and promoted', async () => {
   const project = await UserProject.create();
   await project.service('a', SERVER);
-  await offline(project, 'b', `exec ${SERVER} --replicaof a 6379`);
+  await project.offlineService('b', `exec ${SERVER} --replicaof a 6379`);
   await project.says('a', 'SET k 1', /OK/);
   await project.says('b', 'GET k', /1/);
   await project.docker('kill', project.name('a'));
@@ -45,8 +27,7 @@ test('a sentinel that would be blocked in looking up its master is reported whil
   const project = await UserProject.create();
   await project.pair();
   const lines = `'resolve-hostnames yes' 'monitor main a 6379 1'`;
-  await offline(
-    project,
+  await project.offlineService(
     's',
     `printf 'sentinel %s\\n' ${lines} >/data/s.conf; exec redis-sentinel /data/s.conf`,
   );
@@ -59,8 +40,7 @@ test('a sentinel that is blocked in looking up its stopped master is shown as wa
   const project = await UserProject.create();
   await project.service('a', SERVER);
   const lines = `'resolve-hostnames yes' 'monitor main a 6379 2'`;
-  await offline(
-    project,
+  await project.offlineService(
     's',
     `printf 'sentinel %s\\n' ${lines} >/data/s.conf; exec redis-sentinel /data/s.conf`,
   );
@@ -83,7 +63,7 @@ test('a host name that a sentinel has only from a copied file is found, and a ch
   const start = async (name: string, host: string): Promise<string> => {
     const file = await project.file(`${name}.conf`, lines(host));
     const script = 'cp /given.conf /data/s.conf; exec redis-sentinel /data/s.conf';
-    await offline(project, name, script, '-v', `${file}:/given.conf`);
+    await project.offlineService(name, script, '-v', `${file}:/given.conf`);
     await project.says(name, '-p 26379 INFO sentinel', /slaves=1/);
     return file;
   };

@@ -1,0 +1,140 @@
+/**
+ * A sentinel that enters TILT mode during a failover goes on with it 30 seconds later, even if the master is back by then
+ * (sentinel.c, sentinelFailoverWaitStart). That master then accepts writes for ten more seconds, and they are lost.
+ *
+ * This is checked after the start, because a sentinel that hangs in DNS lookups of the stopped master cannot be asked before.
+ */
+
+import { isWaitingForDns } from '../../docker/networks/name-lookups';
+import { errorMessage, Failure } from '../../domain/failure';
+import { LockLost, type OperationContext } from '../../domain/operation-context';
+import { fieldsOf } from '../../domain/parse/sentinel';
+import { onlyMaster } from '../../domain/repair/repair-plan';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../domain/snapshot';
+import { type Text, text } from '../../domain/text';
+import { containerOf, dataNodes, findNodeByName, isUp, observedRole } from '../../domain/topology';
+import type { NodeControl } from '../../monitor/roles';
+import { MAX_LOOKUP_MS } from '../../redis/lookup-stalls';
+import { isServerTrouble } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+
+/** The states of a failover in which the sentinel has sent nothing to a replica yet. */
+const BEFORE_PROMOTION: readonly string[] = ['wait_start', 'select_slave', 'send_slaveof_noone'];
+
+/**
+ * Cancels such failovers, if one of the nodes that have just come back is the master.
+ * @returns a remark for each failover that was canceled, or may still go on
+ * @throws Failure, Cancelled
+ */
+export async function cancelSuspendedFailovers(
+  monitor: NodeControl,
+  before: TopologySnapshot,
+  startedIds: readonly string[],
+  operation: OperationContext,
+): Promise<Remark[]> {
+  const topology = await monitor.query(before.id);
+  const [started] = possibleMasters(topology, startedIds);
+  if (!started) return [];
+  const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
+    try {
+      const view = await failoverOf(monitor, before.id, sentinel, startedIds, operation);
+      if (!view) return undefined;
+      const act = (own: OperationContext): Promise<Text> => cancel(monitor, sentinel, view, own);
+      return await (operation.withLock ? operation.withLock(act) : act(operation));
+    } catch (error) {
+      if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+      return mayGoOn(sentinel, errorMessage(error));
+    }
+  };
+  // No failover outlasts a restart of its sentinel.
+  const sentinelIds = before.nodes
+    .filter((node) => node.intended === 'sentinel' && isUp(node))
+    .map(({ id }) => id);
+  const suspects = topology.nodes.filter((node) => sentinelIds.includes(node.id) && mayHaveSuspended(node));
+  const said = await settleAll(suspects.map(check));
+  return said.flatMap((what) => (what ? { node: started.id, what, isAboutData: true } : []));
+}
+
+/** A node that has only just started has not told its role yet. */
+const possibleMasters = (topology: TopologySnapshot, startedIds: readonly string[]): NodeSnapshot[] =>
+  dataNodes(topology).filter(
+    (node) =>
+      startedIds.includes(node.id) && node.container?.state === 'running' && observedRole(node) !== 'replica',
+  );
+
+/** False also if waiting cannot help, as with a sentinel that is paused or rejects our login. */
+function mayHaveSuspended({ container, answer }: NodeSnapshot): boolean {
+  if (container?.state !== 'running' || container.machineIsAway) return false;
+  if (answer.kind === 'unreachable') return answer.reason === 'timeout' || answer.reason === 'route';
+  if (answer.kind !== 'sentinel') return answer.kind === 'pending';
+  // A discovered sentinel that answers for the first time has no views until the next listing.
+  return answer.tilt && (answer.views.length === 0 || answer.views.some(isFailingOver));
+}
+
+const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverState !== undefined;
+
+/**
+ * Waits until a sentinel either has no failover, or has heard from the master that it is about to replace. After a reset,
+ * only that master can tell it of the replicas again.
+ * @throws Failure, Cancelled
+ */
+function failoverOf(
+  monitor: NodeControl,
+  topologyId: string,
+  { id, name }: NodeSnapshot,
+  startedIds: readonly string[],
+  { signal, step }: OperationContext,
+): Promise<SentinelView | undefined> {
+  let isSilentWithoutLookup = false;
+  const look = async (): Promise<SentinelView | NotYet | undefined> => {
+    const now = await monitor.query(topologyId, { relist: true });
+    if (possibleMasters(now, startedIds).length === 0) return undefined;
+    const sentinel = findNodeByName(now, id);
+    const { answer } = sentinel;
+    const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
+    if (failovers.length === 0 && !mayHaveSuspended(sentinel)) return undefined;
+    if (answer.kind === 'unreachable') {
+      // It was asked once more, because a lookup could have ended just before we looked for one.
+      if (isSilentWithoutLookup) throw new Failure(text('{0} is not responding', name));
+      isSilentWithoutLookup = !(await isWaitingForDns(await monitor.connect(), containerOf(sentinel).id));
+    }
+    if (answer.kind !== 'sentinel') return new NotYet(`${name} does not answer`);
+    const master = onlyMaster(now)?.answer;
+    if (master?.kind !== 'data') return new NotYet('there is not exactly one master');
+    return (
+      failovers.find(({ masterRunId }) => masterRunId === master.server.runId) ??
+      new NotYet(`${name} has not reached the master`)
+    );
+  };
+  const options = { signal, step, timeoutMs: MAX_LOOKUP_MS, everyMs: 500 };
+  return waitUntil(text('Waiting for {0} to reconnect to its master', name), look, options);
+}
+
+/** Sentinel has no other command that ends a failover. @throws Failure, and connection errors */
+async function cancel(
+  monitor: NodeControl,
+  sentinel: NodeSnapshot,
+  { masterName }: SentinelView,
+  operation: OperationContext,
+): Promise<Text> {
+  const connection = await monitor.connectionTo(sentinel.id);
+  await operation.proveLock?.();
+  // TILT mode may have ended while we waited for the lock.
+  const fields = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
+  const state = fields?.get('failover-state') ?? 'none';
+  if (!BEFORE_PROMOTION.includes(state)) return mayGoOn(sentinel, `failover-state ${state}`);
+  const pattern = masterName.replace(/[*?[\\]/g, '\\$&');
+  await connection.run(['SENTINEL', 'RESET', pattern]);
+  return text(
+    '{0} would have finished an earlier failover after TILT mode, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET, so the sentinel discovers the running nodes again.',
+    sentinel.name,
+  );
+}
+
+const mayGoOn = ({ name }: NodeSnapshot, why: string): Text =>
+  text(
+    '{0} may still finish a failover, although the master is back ({1}). Writes can be lost until that sentinel has left TILT mode and there is only one master, so keep your programs from writing until then.',
+    name,
+    why,
+  );

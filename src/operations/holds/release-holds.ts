@@ -164,18 +164,26 @@ async function isInFile(
 /** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. ms */
 const RECONNECTED_MS = 18_000;
 
+/** It keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. ms */
+const HELD_RECONNECTED_MS = Number(HELD['down-after-milliseconds']) / 2 + 5000;
+
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
 export async function awaitReconnection(
   monitor: NodeControl,
   sentinel: NodeSnapshot,
   masterName: string,
-  { step }: OperationContext,
+  { step, signal }: OperationContext,
 ): Promise<void> {
   await reportingWait(step, text('Waiting for {0} to reconnect to its master', sentinel.name), async () => {
     const connection = await monitor.connectionTo(sentinel.id);
-    for (const end = Date.now() + RECONNECTED_MS; Date.now() < end; await rest(25, NEVER)) {
+    for (const start = Date.now(); ; await rest(25, NEVER)) {
       const master = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
       if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
+      if (Date.now() - start < RECONNECTED_MS) continue;
+      const isHeld = master?.get('down-after-milliseconds') === HELD['down-after-milliseconds'];
+      const silentMs = Number(master?.get('last-ping-reply'));
+      const willRetry = isHeld && silentMs >= RECONNECTED_MS && silentMs < HELD_RECONNECTED_MS;
+      if (!willRetry || signal.aborted) return;
     }
   });
 }

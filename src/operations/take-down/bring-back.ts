@@ -302,10 +302,12 @@ class Return {
 
   /** The data nodes that were stopped on purpose, while sentinels and other data nodes went on. A crash stays one. */
   #watched(): NodeSnapshot[] {
-    return this.#underSentinels().filter(({ container }) => /^Exited \(0\)/.test(container?.status ?? ''));
+    return this.#underSentinels().filter(
+      ({ intended, container }) => intended !== 'sentinel' && /^Exited \(0\)/.test(container?.status ?? ''),
+    );
   }
 
-  /** The data nodes that come back to sentinels which could have replaced them meanwhile. */
+  /** The nodes that a failover may have been under way for: data nodes beside live sentinels, and paused sentinels. */
   #underSentinels(): NodeSnapshot[] {
     const { nodes, shape, exercise } = this.topology;
     const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
@@ -319,7 +321,7 @@ class Return {
       up.every(isSentinel)
     )
       return [];
-    return this.#starting.filter((node) => !isSentinel(node));
+    return this.#starting.filter((node) => !isSentinel(node) || isUp(node));
   }
 
   /** The next container may get the master's previous address, where sentinels that are still trying it would find that one. */

@@ -6,24 +6,23 @@
  */
 
 import { isWaitingForDns } from '../../docker/networks/name-lookups';
+import { isBeforePromotion, resetCommand } from '../../domain/failover/sentinel-reset';
 import { errorMessage, Failure } from '../../domain/failure';
+import { isBeingDemoted } from '../../domain/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/operation-context';
 import { fieldsOf } from '../../domain/parse/sentinel';
 import { onlyMaster } from '../../domain/repair/repair-plan';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../domain/snapshot';
 import { type Text, text } from '../../domain/text';
-import { containerOf, dataNodes, findNodeByName, isUp, observedRole } from '../../domain/topology';
+import { containerOf, dataNodes, findNodeByName, isUp, nodeAt, observedRole } from '../../domain/topology';
 import type { NodeControl } from '../../monitor/roles';
 import { MAX_LOOKUP_MS } from '../../redis/lookup-stalls';
 import { isServerTrouble } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
-/** The states of a failover in which the sentinel has sent nothing to a replica yet. */
-const BEFORE_PROMOTION: readonly string[] = ['wait_start', 'select_slave', 'send_slaveof_noone'];
-
 /**
- * Cancels such failovers, if one of the nodes that have just come back is the master.
+ * Cancels such failovers, if the master or a paused sentinel has just come back.
  * @returns a remark for each failover that was canceled, or may still go on
  * @throws Failure, Cancelled
  */
@@ -34,11 +33,18 @@ export async function cancelSuspendedFailovers(
   operation: OperationContext,
 ): Promise<Remark[]> {
   const topology = await monitor.query(before.id);
-  const [started] = possibleMasters(topology, startedIds);
+  // No failover outlasts a restart of its sentinel.
+  const sentinelIds = before.nodes
+    .filter((node) => node.intended === 'sentinel' && isUp(node))
+    .map(({ id }) => id);
+  const running = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
+  const masterIds = running ? [running.id] : startedIds;
+  const masters = possibleMasters(topology, masterIds);
+  const [started] = masters;
   if (!started) return [];
   const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
     try {
-      const view = await failoverOf(monitor, before.id, sentinel, startedIds, operation);
+      const view = await failoverOf(monitor, before.id, sentinel, masterIds, operation);
       if (!view) return undefined;
       const act = (own: OperationContext): Promise<Text> => cancel(monitor, sentinel, view, own);
       return await (operation.withLock ? operation.withLock(act) : act(operation));
@@ -47,20 +53,32 @@ export async function cancelSuspendedFailovers(
       return mayGoOn(sentinel, errorMessage(error));
     }
   };
-  // No failover outlasts a restart of its sentinel.
-  const sentinelIds = before.nodes
-    .filter((node) => node.intended === 'sentinel' && isUp(node))
-    .map(({ id }) => id);
   const suspects = topology.nodes.filter((node) => sentinelIds.includes(node.id) && mayHaveSuspended(node));
   const said = await settleAll(suspects.map(check));
+  for (const master of masters)
+    if (startedIds.includes(master.id) && isBeingReplaced(master, topology))
+      said.push(
+        text(
+          '{0} is back as a master, but the sentinels are replacing it. If they demote it, the writes that it has accepted since the promotion are lost.',
+          master.name,
+        ),
+      );
   return said.flatMap((what) => (what ? { node: started.id, what, isAboutData: true } : []));
 }
 
+/** A failover that is not suspended moves too fast to be canceled safely. */
+const isBeingReplaced = (master: NodeSnapshot, topology: TopologySnapshot): boolean =>
+  isBeingDemoted(master, topology) ||
+  (observedRole(master) === 'master' &&
+    topology.nodes
+      .flatMap(({ answer }) => (answer.kind === 'sentinel' && !answer.tilt ? answer.views : []))
+      .some((view) => isFailingOver(view) && nodeAt(topology, view.masterIp, view.masterPort) === master));
+
 /** A node that has only just started has not told its role yet. */
-const possibleMasters = (topology: TopologySnapshot, startedIds: readonly string[]): NodeSnapshot[] =>
+const possibleMasters = (topology: TopologySnapshot, masterIds: readonly string[]): NodeSnapshot[] =>
   dataNodes(topology).filter(
     (node) =>
-      startedIds.includes(node.id) && node.container?.state === 'running' && observedRole(node) !== 'replica',
+      masterIds.includes(node.id) && node.container?.state === 'running' && observedRole(node) !== 'replica',
   );
 
 /** False also if waiting cannot help, as with a sentinel that is paused or rejects our login. */
@@ -83,13 +101,13 @@ function failoverOf(
   monitor: NodeControl,
   topologyId: string,
   { id, name }: NodeSnapshot,
-  startedIds: readonly string[],
+  masterIds: readonly string[],
   { signal, step }: OperationContext,
 ): Promise<SentinelView | undefined> {
   let isSilentWithoutLookup = false;
   const look = async (): Promise<SentinelView | NotYet | undefined> => {
     const now = await monitor.query(topologyId, { relist: true });
-    if (possibleMasters(now, startedIds).length === 0) return undefined;
+    if (possibleMasters(now, masterIds).length === 0) return undefined;
     const sentinel = findNodeByName(now, id);
     const { answer } = sentinel;
     const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
@@ -111,7 +129,7 @@ function failoverOf(
   return waitUntil(text('Waiting for {0} to reconnect to its master', name), look, options);
 }
 
-/** Sentinel has no other command that ends a failover. @throws Failure, and connection errors */
+/** @throws Failure, and connection errors */
 async function cancel(
   monitor: NodeControl,
   sentinel: NodeSnapshot,
@@ -123,9 +141,8 @@ async function cancel(
   // TILT mode may have ended while we waited for the lock.
   const fields = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
   const state = fields?.get('failover-state') ?? 'none';
-  if (!BEFORE_PROMOTION.includes(state)) return mayGoOn(sentinel, `failover-state ${state}`);
-  const pattern = masterName.replace(/[*?[\\]/g, '\\$&');
-  await connection.run(['SENTINEL', 'RESET', pattern]);
+  if (!isBeforePromotion(state)) return mayGoOn(sentinel, `failover-state ${state}`);
+  await connection.run(resetCommand(masterName));
   return text(
     '{0} would have finished an earlier failover after TILT mode, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET, so the sentinel discovers the running nodes again.',
     sentinel.name,

@@ -3,10 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { render } from '../../../src/domain/text';
 import { unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { cli } from '../../fixtures/command-line';
+import { cli, succeed } from '../../fixtures/command-line';
 import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';
-import { forRelease, testRows } from '../../fixtures/variants';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -50,8 +49,13 @@ async function expectNoFailover(project: UserProject): Promise<void> {
   await project.says('b', 'GET k', /kept!/);
 }
 
-testRows<[string, string[]]>([['start', []], forRelease(['repair', ['--yes']])])(
+// Blocked sentinels slow down discovery for all tests on the engine, so these are not in the merge set.
+test.each<[string, string[]]>([
+  ['start', []],
+  ['repair', ['--yes']],
+])(
   '%s cancels the failover of a sentinel that was blocked in DNS lookups while the master was stopped',
+  { tags: ['release'] },
   async (command, options) => {
     const project = await inElection();
     await project.docker('unpause', project.name('a'));
@@ -69,12 +73,10 @@ testRows<[string, string[]]>([['start', []], forRelease(['repair', ['--yes']])])
   },
 );
 
-test('unpausing a master cancels a failover that TILT mode has suspended', {
-  tags: ['release'],
-}, async () => {
+test('unpausing a master cancels a failover that TILT mode has suspended', async () => {
   const project = await inElection();
   await suspendByPause(project);
-  expect((await cli('unpause', project.name('a'))).code).toBe(0);
+  await succeed('unpause', project.name('a'));
   await expectNoFailover(project);
 });
 
@@ -82,7 +84,7 @@ test('a suspended failover goes on if only a replica comes back', { tags: ['rele
   const project = await inElection();
   await project.docker('pause', project.name('b'));
   await suspendByPause(project);
-  expect((await cli('unpause', project.name('b'))).code).toBe(0);
+  await succeed('unpause', project.name('b'));
   await project.says('s', 'SENTINEL DEBUG tilt-period 1', /OK/);
   await project.says('b', 'ROLE', /^master/);
 });
@@ -110,3 +112,47 @@ test('a sentinel that hangs without a lookup is named instead of awaited', {
     expect.stringMatching(/may still finish a failover.*-s is not responding/),
   ]);
 });
+
+test('unpausing a sentinel cancels its failover if the master is back', { tags: ['release'] }, async () => {
+  const project = await inElection();
+  await project.look('s');
+  await project.docker('pause', project.name('s'));
+  await project.docker('unpause', project.name('a'), project.name('t'));
+  await sleep(2100);
+  await project.look('s');
+  await unpauseNodes(project.monitor, [project.node('s').id], work());
+  await expectNoFailover(project);
+});
+
+test('status names the command that cancels a suspended failover', { tags: ['release'] }, async () => {
+  const project = await inElection();
+  await project.says('s', 'SENTINEL DEBUG tilt-period 180000', /OK/);
+  await suspendByPause(project);
+  await project.docker('unpause', project.name('a'));
+  const { stdout } = await cli('status', project.prefix, '--json');
+  const { why, remedy } = JSON.parse(stdout).findings.find(({ id }: { id: string }) =>
+    id.startsWith('ghost-failover'),
+  );
+  expect(why).toContain('are lost');
+  const [, command = ''] = /“(.+)”/.exec(remedy) ?? [];
+  expect(await project.cli('s', ...command.split(' '))).toBe('1');
+  await expectNoFailover(project);
+});
+
+test.each([
+  ['are replacing', false],
+  ['have replaced', true],
+])(
+  'unpausing a master that the sentinels %s warns of lost writes',
+  { tags: ['release'] },
+  async (_, isOver) => {
+    const project = await inElection();
+    if (isOver) {
+      await project.docker('unpause', project.name('t'));
+      await project.says('t', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
+    }
+    const { code, stdout, stderr } = await cli('unpause', project.name('a'));
+    expect(code).toBe(0);
+    expect((stdout + stderr).replace(/\s+/g, ' ')).toMatch(/-a is back as a master.*are lost/);
+  },
+);

@@ -16,6 +16,7 @@ import {
 } from '../../diagnosis/rule';
 import { exitsOf, MISSING_SENTINELS } from '../../diagnosis/symptoms';
 import { MASTER_NAME } from '../../exercise/nodes';
+import { isBeforePromotion, resetCommand } from '../../failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS } from '../../links/link';
 import { namesOf, someNames } from '../../node-names';
@@ -67,6 +68,23 @@ export const ghostFailover: Rule = {
     if (!first || !to) return [];
     const link = { kind: 'monitoring', from: first.node, to, dialed } as const;
     const mismatch = checkLink(link, snapshot);
+    const suspended = failing.find(
+      ({ node: { answer }, view }) =>
+        answer.kind === 'sentinel' &&
+        answer.tilt &&
+        isBeforePromotion(view.failoverState) &&
+        to.answer.kind === 'data' &&
+        view.masterRunId === to.answer.server.runId,
+    );
+    const cancel =
+      suspended &&
+      advise(
+        text(
+          '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
+          suspended.node.name,
+          resetCommand(suspended.view.masterName).join(' '),
+        ),
+      );
     return [
       {
         about: addressIn(first.view),
@@ -75,7 +93,7 @@ export const ghostFailover: Rule = {
           addressIn(first.view),
         ),
         why: text(
-          'This failover cannot succeed while the master responds, and no other failover can start in the meantime.',
+          'If this failover succeeds, the writes that the master accepts after the promotion are lost. No other failover can start in the meantime.',
         ),
         nodes: idsOfSentinels(failing),
         evidence: failing.map(({ node, view }) =>
@@ -83,7 +101,7 @@ export const ghostFailover: Rule = {
         ),
         remedy: mismatch
           ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
-          : unexplainedLink(link),
+          : (cancel ?? unexplainedLink(link)),
         explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
       },
     ];

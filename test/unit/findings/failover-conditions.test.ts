@@ -203,6 +203,13 @@ test.each<[string, Record<string, Change>, RegExp]>([
   ],
   ['no sentinel has a quorum', on(SENTINELS, saying(NO_QUORUM)), /\? No: Too few sentinels/],
   ['one sentinel of three lacks the quorum', { n3: saying(NO_QUORUM) }, /\? Unknown: /],
+  ['no sentinel knows a replica', on(SENTINELS, saying({ replicas: [] })), /\? No: no replica that can be/],
+  ['one sentinel of three knows no replica', { n3: saying({ replicas: [] }) }, /\? Unknown: .* known to n3$/],
+  [
+    'one sentinel knows no replica, and those of the others would stop with the master',
+    { n3: saying({ replicas: [] }), ...on(DATA, inContainerOfMaster) },
+    /\? No: /,
+  ],
   ['a failover may be beginning', on(SENTINELS, saying({ flags: ['master', 's_down'] })), /\? Unknown: /],
   [
     'the master has only just gone',

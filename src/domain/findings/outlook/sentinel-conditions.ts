@@ -219,13 +219,20 @@ function isPromotable(
   return facts.priority !== 0 && (facts.link === 'up' || (hasLostMaster && facts.linkDownSeconds !== -1));
 }
 
+const verdictsOn = (one: MonitoringSentinel, snapshot: TopologySnapshot): (boolean | undefined)[] =>
+  one.view.replicas.map((replica) => isPromotable(replica, one, snapshot));
+
 const sentinelCandidate: Definition = {
   id: 'candidate',
   what: text('The sentinels know a replica that they can promote'),
   rules: ['no-candidate', 'no-replica'],
+  // The election may be won by another sentinel than the one that knows no replica.
+  isSurvivable: (against, snapshot) =>
+    against.length === 0 &&
+    !inOneContainer(snapshot) &&
+    opinionsIn(snapshot).some((one) => verdictsOn(one, snapshot).some((verdict) => verdict !== false)),
   doubt: (snapshot) => {
-    const verdicts = (one: MonitoringSentinel) =>
-      one.view.replicas.map((r) => isPromotable(r, one, snapshot));
+    const verdicts = (one: MonitoringSentinel) => verdictsOn(one, snapshot);
     const without = sentinelsThat(snapshot, (one) => !verdicts(one).includes(true));
     if (without.length === 0) return inOneContainer(snapshot) ?? withoutSentinels(snapshot);
     const data = dataNodes(snapshot);

@@ -3,6 +3,7 @@ import { evaluateNow } from '../../../src/domain/findings/evaluate-rules';
 import type { ServerAccess } from '../../../src/domain/observed/evidence';
 import { readSentinelFile } from '../../../src/domain/parse/sentinel';
 import type { NodeSnapshot } from '../../../src/domain/snapshot';
+import { render } from '../../../src/domain/text';
 import {
   answering,
   changed,
@@ -160,6 +161,23 @@ test('that sentinels cannot log in comes before the failovers that they try beca
     ['ghost-failover', 'advice'],
     ['sentinel-cannot-reach', 'advice'],
   ]);
+});
+
+test.each([
+  ['wait_start', /send it “SENTINEL RESET t”/],
+  ['wait_promotion', /when TILT mode ends.*keep your programs from writing/],
+])('a failover that TILT mode has suspended in %s is not blamed on the network', (failoverState, advice) => {
+  const master = watched().nodes[0]?.answer;
+  const answer = sentinelSays(4, {
+    flags: ['master', 'failover_in_progress'],
+    failoverState,
+    masterRunId: master?.kind === 'data' ? master.server.runId : '',
+  });
+  const t = changed(watched(), {
+    n4: answering(answer.kind === 'sentinel' ? { ...answer, tilt: true } : answer),
+  });
+  const { remedy } = evaluateNow(t, 1000).find(({ rule }) => rule === 'ghost-failover') ?? {};
+  expect(remedy?.kind === 'advice' && render(remedy.text)).toMatch(advice);
 });
 
 test('a file that a sentinel cannot save does not show the password that it was given later', () => {

@@ -46,6 +46,19 @@ export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly str
 /** Number of sentinels that this one knows, itself included. */
 export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
 
+/** Once a replica may have been promoted, a reset would leave two masters. */
+const adviceOnSuspended = ({ node, view }: MonitoringSentinel): Text =>
+  isBeforePromotion(view.failoverState)
+    ? text(
+        '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
+        node.name,
+        resetCommand(view.masterName).join(' '),
+      )
+    : text(
+        '{0} goes on with its failover when TILT mode ends. It is too late to cancel it safely, so keep your programs from writing until it has ended and there is only one master.',
+        node.name,
+      );
+
 export const ghostFailover: Rule = {
   id: 'ghost-failover',
   needs: [],
@@ -72,19 +85,10 @@ export const ghostFailover: Rule = {
       ({ node: { answer }, view }) =>
         answer.kind === 'sentinel' &&
         answer.tilt &&
-        isBeforePromotion(view.failoverState) &&
+        view.failoverState !== undefined &&
         to.answer.kind === 'data' &&
         view.masterRunId === to.answer.server.runId,
     );
-    const cancel =
-      suspended &&
-      advise(
-        text(
-          '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
-          suspended.node.name,
-          resetCommand(suspended.view.masterName).join(' '),
-        ),
-      );
     return [
       {
         about: addressIn(first.view),
@@ -101,7 +105,9 @@ export const ghostFailover: Rule = {
         ),
         remedy: mismatch
           ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
-          : (cancel ?? unexplainedLink(link)),
+          : suspended
+            ? advise(adviceOnSuspended(suspended))
+            : unexplainedLink(link),
         explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
       },
     ];

@@ -35,6 +35,8 @@ export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/b
 export interface ChosenNode {
   readonly node: NodeSnapshot;
   readonly topology: TopologySnapshot;
+  /** Its container runs, but its server has not answered, so a start only waits for it. */
+  readonly isOnlyAwaited?: boolean;
 }
 
 /** An action on the containers of nodes, and how the timeline describes it. */
@@ -131,6 +133,22 @@ export const NODE_ACTIONS = {
 
 export type NodeActionName = keyof typeof NODE_ACTIONS;
 
+/** How an action is described while it runs and afterwards, and the names of the nodes that it changes. */
+export function describeAction(
+  name: NodeActionName,
+  chosen: readonly ChosenNode[],
+  who: (names: readonly string[]) => Text,
+): { doing: Text; done: Text; changed: string[] } {
+  const namesOf = (some: readonly ChosenNode[]): string[] => some.map(({ node }) => node.name);
+  const changed = namesOf(chosen.filter(({ isOnlyAwaited }) => !isOnlyAwaited));
+  if (changed.length === 0 && chosen.length > 0) {
+    const doing = text('Waiting for {0} to respond', who(namesOf(chosen)));
+    return { doing, done: text('None of these nodes had to be started'), changed };
+  }
+  const { doing, done }: NodeAction = NODE_ACTIONS[name];
+  return { doing: doing(who(changed)), done: done(who(changed)), changed };
+}
+
 /**
  * Runs an action on nodes, which may belong to several topologies. Each topology's timeline records its own nodes.
  * @returns side effects that the user should know about
@@ -143,7 +161,7 @@ export async function actOnNodes(
   operation: OperationContext,
   options: StopOptions = {},
 ): Promise<readonly Remark[]> {
-  const { run, confirm, doing, done, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
+  const { run, confirm, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
   const topologies = new Map(chosen.map(({ topology }) => [topology.id, topology]));
   const ids = chosen.map(({ node }) => node.id);
   const resume = async (wanted?: readonly string[]): Promise<Remark[]> => {
@@ -160,17 +178,18 @@ export async function actOnNodes(
   for (const topology of topologies.values()) {
     const inner = inAll;
     const here = chosen.filter((one) => one.topology.id === topology.id);
-    const [first, ...others] = here.map(({ node }) => node.name);
-    const who = others.length === 0 ? text('{0}', first ?? '') : text('{0} nodes', here.length);
+    const { doing, done } = describeAction(name, here, (names) =>
+      names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
+    );
     const ended = (remarks: readonly Remark[]) => {
       const ours = remarks.filter((remark) => here.some(({ node }) => node.id === remark.node));
       return {
         severity: ours.length > 0 ? ('warning' as const) : ('info' as const),
-        what: joinTexts([done(who), ...ours.map(({ what }) => what)], '. ') ?? done(who),
+        what: joinTexts([done, ...ours.map(({ what }) => what)], '. ') ?? done,
       };
     };
     const shown = {
-      doing: doing(who),
+      doing,
       effects: effects?.(topology, ids),
       exclusive: isExclusive(app.monitor, here),
       startsNodes: gathers.includes('start'),

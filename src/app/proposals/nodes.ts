@@ -1,15 +1,16 @@
 import { startableNodes } from '../../domain/capabilities';
 import { assertPossible } from '../../domain/conditions';
 import { refuseLoss } from '../../domain/loss';
-import type { OperationContext } from '../../domain/operation-context';
+import { NEVER, type OperationContext } from '../../domain/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/snapshot';
 import { joinTexts, type Text, text } from '../../domain/text';
 import { observedRole } from '../../domain/topology';
 import { userAction } from '../../domain/user-actions';
 import { stoppedAs } from '../../operations/copies/read-member';
+import { notRunning } from '../../operations/lifecycle/lifecycle';
 import type { Application } from '../application';
 import { releaseLeftHolds, resumeLeftSentinels } from '../lifecycle/left-behind';
-import { actOnNodes, type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../lifecycle/node-actions';
+import { actOnNodes, type ChosenNode, describeAction, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';
 import { selectContainerNodes } from '../select-node';
 import { keepTopology } from '../temporary/keep-topology';
@@ -47,6 +48,18 @@ function nodesToStart(topology: TopologySnapshot, wanted: readonly string[]): No
     .filter(CHANGES.start)
     .filter(({ container }) => wanted.length > 0 || container?.state !== 'paused');
   return [...present, ...removed];
+}
+
+/** The ids of the nodes whose containers run and keep running, although their servers have not told their roles. */
+async function silentAmong(
+  { monitor }: Application,
+  { missing }: TopologySnapshot,
+  nodes: readonly NodeSnapshot[],
+): Promise<string[]> {
+  const listed = nodes.filter(({ container }) => container?.state === 'running').map(({ id }) => id);
+  if (listed.length === 0 || missing?.network || missing?.holder) return [];
+  const exited = await notRunning(monitor, listed, NEVER);
+  return listed.filter((id) => !exited.includes(id));
 }
 
 /** `start master` undoes `stop master`, so a role means a node that had it when it stopped. Names come first. */
@@ -117,10 +130,11 @@ export async function proposeNodeAction(
     };
     return { title: summary, remarks: [], lines: [], run };
   }
+  const silent = action === 'start' ? await silentAmong(app, topology, nodes) : [];
   const proposal = await proposeActionOn(
     app,
     action,
-    nodes.map((node) => ({ node, topology })),
+    nodes.map((node) => ({ node, topology, isOnlyAwaited: silent.includes(node.id) })),
   );
   return {
     ...proposal,
@@ -139,20 +153,15 @@ export async function proposeActionOn(
   chosen: readonly ChosenNode[],
 ): Promise<Proposal<NodesChanged>> {
   const nodes = chosen.map(({ node }) => node);
-  const names = nodes.map(({ name }) => name);
-  const who = text('{0}', names.join(', '));
+  const { doing, done, changed } = describeAction(action, chosen, (names) => text('{0}', names.join(', ')));
   const { warnings, ...options } = await consequencesOf(app.monitor, action, nodes);
   return {
-    title: NODE_ACTIONS[action].doing(who),
+    title: doing,
     remarks: warnings,
     lines: [],
     async run(operation) {
       const remarks = await actOnNodes(app, action, chosen, operation, options);
-      return {
-        nodes: names,
-        summary: NODE_ACTIONS[action].done(who),
-        remarks: remarks.map(({ what }) => what),
-      };
+      return { nodes: changed, summary: done, remarks: remarks.map(({ what }) => what) };
     },
   };
 }

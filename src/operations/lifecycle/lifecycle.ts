@@ -165,7 +165,7 @@ export async function rebuild(
 const LISTED_MS = 20_000;
 
 /** Those of the nodes that are not running, once the engine's list has caught up. @throws Failure, Cancelled */
-async function notRunning(
+export async function notRunning(
   monitor: NodeControl,
   nodeIds: readonly string[],
   signal: AbortSignal,

@@ -1,6 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { containerOf } from '../../../src/domain/topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
+import { docker } from '../../fixtures/docker-command';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
 
@@ -29,6 +31,21 @@ test('without a terminal, start --wait says on standard error what it waits for'
   const { code, stdout, stderr } = await cli('start', t.name, '--wait');
   expect({ code, stdout }).toEqual({ code: 0, stdout: `Started ${name}\n` });
   expect(stderr.replace(/\s+/g, ' ')).toMatch(new RegExp(`… Waiting until ${t.name} is ready: .*${name}`));
+});
+
+test('start names only the nodes that it starts, and waits for one that runs but is silent', {
+  tags: ['release'],
+}, async () => {
+  const t = await create('replication', 'redis:8.0', { replicas: 2 });
+  const [stopped = '', silent = ''] = replicasOf(t).map((replica) => containerOf(replica).name);
+  await succeed('stop', t.name, stopped);
+  await docker('kill', '-s', 'STOP', silent);
+  expect(await succeed('start', t.name, '--dry-run')).toContain(`Starting ${stopped}\n`);
+  expect(JSON.parse(await succeed('start', t.name, '--json'))).toMatchObject({
+    nodes: [stopped],
+    notes: [expect.stringContaining(`${silent} runs, but its server is not ready`)],
+  });
+  expect(await succeed('start', t.name, '--dry-run')).toContain(`Waiting for ${silent} to respond`);
 });
 
 test('restart says that a server is slow to load its data', { tags: ['release'] }, async () => {

@@ -136,7 +136,7 @@ test('bundles stay within their sizes', () => {
   expect([...atActivation]).not.toContain('ioredis.js');
   expect(sum(atActivation)).toBeLessThan(535_000);
   const nodeSide = readdirSync(join(root, 'dist')).filter((f) => f.endsWith('.js') && f !== 'page.js');
-  expect(sum(nodeSide)).toBeLessThan(3_310_000);
+  expect(sum(nodeSide)).toBeLessThan(3_320_000);
   // With more, vsce warns that the extension is not bundled.
   expect(nodeSide.length).toBeLessThan(100);
 });

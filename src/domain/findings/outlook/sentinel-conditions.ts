@@ -226,7 +226,7 @@ const sentinelCandidate: Definition = {
   id: 'candidate',
   what: text('The sentinels know a replica that they can promote'),
   rules: ['no-candidate', 'no-replica'],
-  // The election may be won by another sentinel than the one that knows no replica.
+  // A sentinel that does know a replica may win the election.
   isSurvivable: (against, snapshot) =>
     against.length === 0 &&
     !inOneContainer(snapshot) &&

@@ -77,8 +77,9 @@ export type Stages = readonly (readonly (readonly Tier[])[])[];
 const QUICK_STAGES: Stages = [[[lint], [types]], [[unit, page]]];
 
 const LAST_STAGES: Stages = [
-  // The lanes use different engines, so neither sees the topologies of the other.
-  [[builtIn, journeyBuiltIn], [journey]],
+  // One lane, although the engines differ: journeys accept the ports that the editor proposes, and two that run at once
+  // would both find 6379 free on this machine.
+  [[builtIn, journeyBuiltIn, journey]],
   // Alone, because it builds anew what the other tiers run.
   [[start]],
   // Most of its ten minutes are spent waiting.

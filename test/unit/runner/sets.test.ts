@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { readArguments } from '../../../scripts/test/arguments';
 import { failOnOmissions } from '../../../scripts/test/omissions';
 import { type Job, planJobs } from '../../../scripts/test/plan';
+import { LONG_STAGES, STAGES } from '../../../scripts/test/tier';
 import { NO_TESTS } from '../../../scripts/test/tier-run';
 
 const plan = (line: string, hasBuiltIn = true): Job[] =>
@@ -23,6 +24,13 @@ test.each([
   expect(jobs.map(({ tier }) => tier.id).join(' ')).toBe(ids);
   // One engine alone must run all the tests, not only its share.
   expect(jobs.every(({ isShared }) => isShared === (hasBuiltIn && !line.includes('--on')))).toBe(true);
+});
+
+test('tiers with journeys never run side by side, because the wizard proposes the same ports in each', () => {
+  for (const stage of [...STAGES, ...LONG_STAGES]) {
+    const lanes = stage.filter((lane) => lane.some(({ name }) => name === 'journey' || name === 'built-in'));
+    expect(lanes.length).toBeLessThanOrEqual(1);
+  }
 });
 
 test('with --strict, what did not run fails, unless it is for another system or was expected', () => {

@@ -226,9 +226,14 @@ journey(
     errors.expect(/did not answer within/);
     await dashboard.frame.locator('header h1').click();
     await summary.open();
-    await summary.start();
-    await workbench.answerNotification('exited with code 3', 'Try Again');
-    await summary.row('Program', 'This command did not work').and(page.locator('.focused')).waitFor();
+    // The closing notification sends the focus to the dashboard with a delay, which races with the next list.
+    for (let round = 0; round < 20; round++) {
+      await (round === 0 ? summary.start() : summary.row('Start the drill').click());
+      await workbench.answerNotification('exited with code 3', 'Try Again');
+      await summary.row('Program', 'This command did not work').and(page.locator('.focused')).waitFor();
+      await page.waitForTimeout(500);
+      expect(await page.evaluate(() => document.activeElement?.tagName), `round ${round}`).toBe('INPUT');
+    }
     await picture('1-command');
 
     const departures = await quickInput.widget.evaluateHandle((widget: HTMLElement) => {

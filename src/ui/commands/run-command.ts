@@ -4,6 +4,7 @@ import type { Command, CommandContext } from '../command-context';
 import { failureSentence, t } from '../localize';
 import { type CommandId, MANAGE_TRUST } from './command-ids';
 import { askForRegistryPrefix } from './connections/registry-prefix';
+import { runChosen } from './dialogs/run-chosen';
 
 /** How a command ended. */
 type Outcome =
@@ -86,7 +87,7 @@ export const remediesOf = (
 function showFailure(context: CommandContext, message: string, remedies: readonly Remedy[]): void {
   window
     .showErrorMessage(message, ...remedies)
-    .then((chosen) => chosen?.run())
+    .then(runChosen)
     .then(undefined, (error: unknown) => context.log.error(`remedy: ${errorMessage(error)}`));
 }
 

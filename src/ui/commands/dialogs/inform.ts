@@ -3,6 +3,7 @@ import { errorMessage } from '../../../domain/failure';
 import type { Log } from '../../../domain/log';
 import { t } from '../../localize';
 import type { CommandId, SHOW_PROBLEMS } from '../command-ids';
+import { runChosen } from './run-chosen';
 
 /** A button of a notification. */
 export interface Offer {
@@ -17,7 +18,7 @@ export interface Offer {
 export function inform(log: Log, message: string, ...offers: readonly Offer[]): void {
   window
     .showInformationMessage(message, ...offers)
-    .then((chosen) => chosen?.run())
+    .then(runChosen)
     .then(undefined, (error: unknown) => log.error(`notification: ${errorMessage(error)}`));
 }
 

@@ -95,7 +95,7 @@ test.for([
     const o = await open({ theme, width, height, kept: { isConsoleOpen: true } });
     await o.show(cluster());
     await o.page.locator('#console-input').focus();
-    const listed = ['SET', 'CLUSTER', 'CLUSTER MEET', 'CLUSTER REPLICATE', 'CLUSTER ADDSLOTSRANGE'];
+    const listed = ['SET', 'CLUSTER', 'CLUSTER REPLICATE', 'CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE'];
     await answer(
       o,
       'commands',

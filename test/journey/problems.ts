@@ -13,11 +13,14 @@ export async function quickFix(
   look: () => Promise<unknown> = async () => {},
 ): Promise<void> {
   const { page } = workbench;
+  // VS Code drops a request for fixes when another provider registers, which they do while it loads.
+  await workbench.fullyLoaded();
   await problem.dblclick({ position: { x: 120, y: 10 } });
   // The row's tooltip would take the place of the list of fixes.
   await page.mouse.move(0, 0);
+  // The first click already shows the light bulb, but while Problems has the focus, the key opens a context menu.
   await page
-    .locator('.editor-instance')
+    .locator('.editor-instance .monaco-editor.focused')
     .locator('.lightBulbWidget, [class*=gutter-lightbulb]')
     .first()
     .waitFor();

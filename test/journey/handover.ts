@@ -59,7 +59,11 @@ export class Handover {
       .getByText(new RegExp(`${to} is master`))
       .first()
       .waitFor();
-    const follows = steps.getByText(new RegExp(`${from} follows (${to}|the new master)`));
+    const follows = steps.getByText(
+      this.#topology.shape === 'cluster'
+        ? `Every node of the cluster knows ${to} as master`
+        : new RegExp(`${from} follows (${to}|the new master)`),
+    );
     await expect.poll(() => follows.count()).toBe(1);
     await entry.scrollIntoViewIfNeeded();
     await this.#me.picture(picture);

@@ -46,7 +46,7 @@ journey(
   async (me) => {
     const { workbench, errors, picture } = me;
     const { quickInput } = workbench;
-    errors.expect(/could not be pulled/);
+    errors.expect(new RegExp(STALE_MIRROR));
     const failAt = async (button: string): Promise<void> => {
       await workbench.runCommand('Redis 拓扑: 开始练习…');
       await quickInput.choose(chinese('Replication'));

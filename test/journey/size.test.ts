@@ -16,7 +16,7 @@ journey(
 
     await dashboard.button('Add').click();
     await picture('1-add-nodes');
-    await workbench.page.getByRole('menuitem', { name: 'Add Shard…' }).click();
+    await workbench.chooseInOpenMenu('Add Shard…');
     await workbench.quickInput.step('Add Shard to');
     await workbench.quickInput.choose('Show Details');
     await workbench.dialog('How the nodes are added').getByText('CLUSTER MEET').waitFor();

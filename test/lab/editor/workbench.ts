@@ -120,6 +120,10 @@ export class Workbench {
       await this.clickUntil(label, this.menuItem(next), 'visible');
       label = next;
     }
+    await this.chooseInOpenMenu(label);
+  }
+
+  async chooseInOpenMenu(label: string): Promise<void> {
     await this.clickUntil(label, this.menuItem(label), 'hidden');
   }
 

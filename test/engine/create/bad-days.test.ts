@@ -51,18 +51,26 @@ describe('cancelled at any step, nothing is left', () => {
   });
 
   test('at random moments in time', { tags: ['prefer-docker', 'release'] }, async () => {
-    for (const ms of [30, 180, 420, 700, 1100, 1500]) {
+    const began = Date.now();
+    await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
+    const wholeMs = Date.now() - began;
+    let cancelled = 0;
+    for (const share of [0.02, 0.1, 0.25, 0.4, 0.6, 0.8]) {
       const spec = await fixture.spec('cluster', 'redis:8.0');
       const controller = new AbortController();
-      const timer = setTimeout(() => controller.abort(), ms);
-      await createTopology(fixture.monitor, spec, {}, { signal: controller.signal, step() {} }).catch(
-        (error: unknown) => {
-          if (!(error instanceof Cancelled)) throw error;
+      const timer = setTimeout(() => controller.abort(), share * wholeMs);
+      const operation = { signal: controller.signal, step() {} };
+      await fixture.create(spec, { operation }).then(
+        // This creation was faster than the first one, and has ended before its moment.
+        () => clearTimeout(timer),
+        async (error: unknown) => {
+          expect(error).toBeInstanceOf(Cancelled);
+          expect(await fixture.leftovers(spec.name), `cancelled at ${share} of ${wholeMs} ms`).toEqual([]);
+          cancelled++;
         },
       );
-      clearTimeout(timer);
-      expect(await fixture.leftovers(spec.name), `cancelled after ${ms} ms`).toEqual([]);
     }
+    expect(cancelled).toBeGreaterThanOrEqual(3);
   });
 });
 

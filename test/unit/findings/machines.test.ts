@@ -162,6 +162,16 @@ test('nodes on a machine that was down when we connected are not taken for gone'
   expect(obstacle && render(obstacle)).toBe(saidOf(t)[0]);
 });
 
+test('in plain replication, a lost machine is named before the Swarm has marked it down', () => {
+  const absentMachines = [{ name: 'c', address: '192.168.0.3', state: 'unreachable' }] as const;
+  const whole = { ...on('abc', replication()), absentMachines };
+  const without = (name: string) => ({ ...whole, nodes: whole.nodes.filter((node) => node.name !== name) });
+  const said = 'The machine c is not responding, and more nodes of this topology may be on it';
+  expect(saidOf(without('n2'))).toContain(said);
+  expect(saidOf(without('n0'))).toContain(said);
+  expect(saidOf(whole)).toEqual([]);
+});
+
 test('a machine that is back has its nodes started, unless nothing runs anywhere', () => {
   const t = on('abbcca', changed(cluster(), { n1: stopped, n2: stopped }));
   const found = findingsOf(t).find(({ rule }) => rule === 'machine-stopped');

@@ -8,8 +8,12 @@ function othersKnownTo({ answer }: NodeSnapshot): readonly { readonly ip: string
       ...view.replicas,
       ...view.otherSentinels,
     ]);
-  const view = answer.kind === 'data' ? answer.cluster : undefined;
-  return view?.peers.filter(({ id }) => id !== view.myId) ?? [];
+  if (answer.kind !== 'data') return [];
+  const { cluster, replication } = answer;
+  if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
+  return replication.role === 'master'
+    ? replication.replicas
+    : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
 
 /** The machines of a Swarm whose containers nobody has listed, if the labels or the servers know of further nodes. */

@@ -25,6 +25,15 @@ const { fixture, create } = topologiesPerTest();
 /** So that no replica takes over from a master that stands still. */
 const PATIENT = { nodeTimeoutMs: 60_000 };
 
+/** Asks the target, because a fast machine can finish a move between two reports of its progress. */
+const underWay = (target: NodeSnapshot, slot: number): Promise<void> =>
+  expect
+    .poll(() => fixture.run(target, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot)), {
+      interval: 5,
+      timeout: 30_000,
+    })
+    .toBeGreaterThan(1000);
+
 onEveryServer('redis:8.0', (image) => {
   test('what a client deletes or changes while the target of a move stands still stays so', async () => {
     const t = await create('cluster', image, { ...PATIENT, auth: 'password' });
@@ -40,7 +49,7 @@ onEveryServer('redis:8.0', (image) => {
       { method: 'keyByKey' },
       work(),
     );
-    await seen(migrations, t.id, (p) => p.keysDone > 1000);
+    await underWay(to, slot);
     execFileSync('docker', ['pause', containerOf(to).id]);
     // Some are on their way: the source has given up waiting for them, and the target will read them.
     await sleep(3000);
@@ -113,7 +122,7 @@ onEveryServer('redis:8.0', (image) => {
     const moving = moveSlots(fixture.monitor, migrations, t.id, [move], { method: 'keyByKey' }, work()).catch(
       (error: Failure) => error,
     );
-    await seen(migrations, t.id, (p) => p.keysDone > 1000);
+    await underWay(to, slot);
     await pauseNodes(fixture.monitor, [to.id], work());
     expect(String(await moving)).toContain(to.name);
     expect(failureSentence((await moving) as Failure)).toMatch(/may still receive \d+ keys, such as \{/);
@@ -153,7 +162,7 @@ onEveryServer('redis:8.0', (image) => {
         proveLock,
       },
     ).catch((error: Failure) => error);
-    await seen(migrations, t.id, (p) => p.keysDone > 1000);
+    await underWay(to, slot);
     await pauseNodes(fixture.monitor, [to.id], work());
     // The fault must outlast the time for which MIGRATE waits.
     await sleep(3000);
@@ -206,7 +215,7 @@ onEveryServer('redis:8.0', (image) => {
     // No room is left half-way, which nobody could know before.
     const migrations = new Migrations();
     const moving = move(many, migrations).catch((error: Failure) => error);
-    await seen(migrations, t.id, (p) => p.keysDone > 1000);
+    await underWay(to, many);
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
     expect(String(await moving)).toMatch(/could not send key \{.*OOM/);
     expect((await found(many)).open).toEqual([many]);
@@ -255,7 +264,7 @@ onEveryServer('redis:8.0', (image) => {
       { method: 'keyByKey' },
       work(),
     );
-    await seen(migrations, t.id, (p) => p.keysDone > 1000);
+    await underWay(to, slot);
     migrations.pause(t.id);
     await seen(migrations, t.id, (p) => p.state === 'paused');
     const [moved = ''] = (await fixture.run(to, 'CLUSTER', 'GETKEYSINSLOT', String(slot), '1')) as string[];

@@ -32,7 +32,7 @@ async function program(options: object, body: string) {
   return { group: -Number(child.pid), ended, redis, nextLine, isGone };
 }
 
-/** What would keep the process alive. Pipes are listed only while they do. */
+/** What would keep the process alive. Pipes are listed only while they do, except for the standard streams. */
 const LIST_HANDLES = `console.log(process.getActiveResourcesInfo().filter((kind) => !before.includes(kind)).join());`;
 
 test.each([
@@ -66,7 +66,7 @@ test.each([
     );
     const { nextLine, ended, isGone } = await program(
       { image: SINGLE.image, ...options },
-      `const before = ['Immediate']; process.stdout.unref(); ${steps.join('\n')}`,
+      `const before = ['Immediate']; process.stdout.unref(); process.stderr.unref?.(); ${steps.join('\n')}`,
     );
     for (const call of calls) expect(await nextLine(), call).toBe('');
     expect(await ended).toEqual([0, null]);

@@ -87,7 +87,7 @@ test('an inner run passes on nothing of the outer topology', async () => {
 });
 
 test('sentinels without a login that are published to the network get a warning', {
-  tags: ['release'],
+  tags: ['release', 'docker'],
 }, async () => {
   const open = ['run', '--publish-on', '0.0.0.0', ...set(SMALL)];
   expect((await cli(...open, '--auth', 'password', ...PRINT)).stderr).toMatch(

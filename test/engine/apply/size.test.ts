@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { fieldsOf } from '../../../src/domain/model/parse/sentinel';
 import { sizesOf } from '../../../src/domain/model/sizes';
@@ -34,6 +35,8 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
 }, async () => {
   await fixture.begin('replication', 'redis:8.0', { replicas: 0 });
   const expectKept = await fixture.fill(5);
+  // For 1.6 s, the server reports the filling as its current rate, for which its backlog would be too small.
+  await sleep(2000);
   const option = (name: string): Promise<unknown[]> =>
     Promise.all(
       fixture

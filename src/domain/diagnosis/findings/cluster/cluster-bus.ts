@@ -54,6 +54,9 @@ const cuts = oncePerSnapshot((snapshot: TopologySnapshot): readonly Cut[] => {
 /** Whether no member can reach it although the others reach each other. Then its own bus port is the cause. */
 const isAlone = ({ by, others }: Cut): boolean => others > 1 && by.length === others;
 
+/** A connection that was begun while a restarted node was still down takes TCP a second to retry. */
+const RECONNECT_MS = 2000;
+
 export const cutPeers: Rule = {
   id: 'cut-peers',
   needs: ['cluster'],
@@ -62,6 +65,7 @@ export const cutPeers: Rule = {
   severities: ['error'],
   repairs: ['joinNetwork'],
   afterMs: 8000,
+  settleMs: RECONNECT_MS,
   find: (snapshot) => {
     const found = cuts(snapshot);
     const alone = new Set(found.filter(isAlone).map((c) => c.target));
@@ -131,6 +135,7 @@ export const deafBus: Rule = {
   severities: ['error'],
   repairs: ['joinNetwork', 'setConfig'],
   afterMs: 8000,
+  settleMs: RECONNECT_MS,
   find: (snapshot) => {
     if (snapshot.shape !== 'cluster') return [];
     const alone = new Map(

@@ -6,6 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/s
 import { defaultSpec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
+import { assertStable } from '../../../src/domain/topologies/apply/plan-apply';
 import { planFailover } from '../../../src/domain/topologies/failover/plan-failover';
 import { additionObstacle } from '../../../src/domain/topologies/scaling/plan-addition';
 import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
@@ -171,6 +172,28 @@ test('in plain replication, a lost machine is named before the Swarm has marked 
   expect(saidOf(without('n0'))).toContain(said);
   expect(saidOf(whole)).toEqual([]);
 });
+
+test.each([
+  ['unreachable', false],
+  ['down', true],
+] as const)(
+  'a replica that is not ours, and a machine that is %s: changes are refused: %s',
+  (state, refused) => {
+    const whole = on('aba', replication());
+    const t = {
+      ...whole,
+      nodes: whole.nodes.filter(({ name }) => name !== 'n2'),
+      absentMachines: [{ name: 'c', address: '192.168.0.3', state }],
+      spec: defaultSpec('replication', 't', 'redis:8.0'),
+    };
+    const obstacle = additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
+    expect(obstacle && render(obstacle)).toEqual(
+      refused ? expect.stringContaining('The machine c') : undefined,
+    );
+    if (refused) expect(() => assertStable(t)).toThrow('while c is not responding');
+    else expect(() => assertStable(t)).not.toThrow();
+  },
+);
 
 test('a machine that is back has its nodes started, unless nothing runs anywhere', () => {
   const t = on('abbcca', changed(cluster(), { n1: stopped, n2: stopped }));

@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { observedRole } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
-import { unseenMachinesOf } from '../create/unseen-machines';
+import { machineToWaitFor } from '../create/unseen-machines';
 import { type NodeChange, pendingNodes } from '../restart/restart-plan';
 import {
   type ApplyPlan,
@@ -76,7 +76,7 @@ function assertNothingUnfinished(topology: TopologySnapshot): void {
 /** A node that missed a change would bring the old state back. @throws Failure */
 export function assertStable(topology: TopologySnapshot): void {
   const { name, nodes, shape } = withoutReleased(topology);
-  const silent = nodes.find((node) => !observedRole(node))?.name ?? unseenMachinesOf(topology)[0];
+  const silent = nodes.find((node) => !observedRole(node))?.name ?? machineToWaitFor(topology);
   if (silent !== undefined)
     throw new Failure(text('{0} cannot be changed while {1} is not responding', name, silent), {
       next: text('Use {0}, then try again.', userAction('startAll')),

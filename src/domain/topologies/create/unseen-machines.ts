@@ -25,3 +25,13 @@ export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] 
     othersKnownTo(node).some(({ ip, port }) => !nodeAt(topology, ip, port));
   return unlisted.length > 0 && nodes.some(knowsMore) ? unlisted : [];
 }
+
+/**
+ * An unseen machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, so a further
+ * node is no reason to wait for a machine that is up and merely has no Docker context.
+ */
+export function machineToWaitFor(topology: TopologySnapshot): string | undefined {
+  const isUp = (machine: string): boolean =>
+    topology.absentMachines?.find(({ name }) => name === machine)?.state === 'unreachable';
+  return unseenMachinesOf(topology).find((machine) => topology.shape === 'cluster' || !isUp(machine));
+}

@@ -7,7 +7,7 @@ import { type Text, text } from '../../model/text';
 import { hostOf, observedRole } from '../../model/topology';
 import { placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
-import { unseenMachinesOf } from '../create/unseen-machines';
+import { machineToWaitFor } from '../create/unseen-machines';
 import { MAX_NODES } from '../create/validate-spec';
 import type { FailoverStep } from '../failover/failover-plan';
 import { failingOver } from '../failover/plan-failover';
@@ -81,8 +81,7 @@ function general(snapshot: TopologySnapshot, request: AdditionRequest): Text | u
 function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
   // A machine without a Docker context is up, and may never have had one.
   const machine =
-    snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ??
-    unseenMachinesOf(snapshot)[0];
+    snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ?? machineToWaitFor(snapshot);
   if (machine !== undefined)
     return text('The machine {0} is not responding, and more nodes of this topology may be on it', machine);
   const silent = snapshot.nodes.find((n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel');

@@ -6,6 +6,7 @@ import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node
 import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';
 import { observedRole } from '../../../src/domain/model/topology';
+import { timeLimits } from '../../../src/time-limits';
 import { clientFor } from '../../bench/failover/clients';
 import { Writer } from '../../bench/failover/writer';
 import { AppFixture } from '../../fixtures/app-fixture';
@@ -133,8 +134,8 @@ test('an operation of another process explains no node that is killed, and nothi
 
   restart.child.kill('SIGKILL');
   await restart.ended;
-  // Well before the time in which servers may settle after a success.
-  await lab.see(id, 'the end of the explanation', 8000, ({ activities }) => !activities);
+  // Its lease has to lapse first. After a success, the explanation would last 20 seconds longer.
+  await lab.see(id, 'the end of the explanation', timeLimits.lease + 4000, ({ activities }) => !activities);
 });
 
 describeRows<[Shape, number]>([

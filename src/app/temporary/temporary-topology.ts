@@ -22,7 +22,7 @@ import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';
 import { secretsFor } from '../create/create';
-import { waitForPorts } from '../create/published-ports';
+import { waitForPorts, waitUntilReleased } from '../create/published-ports';
 import { searchWarning } from '../create/search-warning';
 import {
   assertFreePorts,
@@ -110,7 +110,7 @@ export async function createTemporary(
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
   const { topology } = await hold(app, { topology: id, image: spec.image }, cleaned, operation, () =>
-    createReachable(app, id, spec, (chosen) =>
+    createReachable(app, id, spec, hasPort, operation.signal, (chosen) =>
       createSomewhere(app, chosen, { ports, avoided, freesFirstPort }, operation, {
         id,
         secrets,
@@ -254,11 +254,16 @@ async function hold<T>(
   }
 }
 
-/** Decides where the clients of a Sentinel topology run, unless the spec says so. */
+/**
+ * Decides where the clients of a Sentinel topology run, unless the spec says so.
+ * @param isWanted whether the user has asked for a port
+ */
 async function createReachable(
   { monitor, log }: Application,
   id: string,
   spec: Spec,
+  isWanted: (port: number) => boolean,
+  signal: AbortSignal,
   create: (spec: Spec) => Promise<void>,
 ): Promise<void> {
   const engine = await monitor.connect();
@@ -268,8 +273,11 @@ async function createReachable(
     await create(spec);
     if (await reachesContainers(monitor, id)) return;
     log.info('containers cannot be reached from here: creating the topology again for clients on the host');
+    const published =
+      monitor.store.get(id)?.nodes.flatMap(({ container }) => container?.publishedPort ?? []) ?? [];
     await removeByLabel(engine, id);
     await monitor.relist();
+    if (engine.local) await waitUntilReleased(published.filter(isWanted), signal);
   }
   return create({ ...spec, clients: 'host' });
 }

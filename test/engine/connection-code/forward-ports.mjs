@@ -9,6 +9,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const [socketPath, relay, program, ...args] = process.argv.slice(2);
 const servers = new Map();
+/** How long a port stays open after its container has gone, as with an engine in a virtual machine. */
+const lingerMs = Number(process.env.LINGER_MS ?? 0);
+const lastSeen = new Map();
 
 function forward(port) {
   const server = createServer((client) => {
@@ -24,11 +27,17 @@ async function follow() {
   const ports = (await json(response))
     .flatMap(({ Ports }) => Ports)
     .flatMap(({ PublicPort }) => PublicPort ?? []);
-  for (const port of ports) if (!servers.has(port)) servers.set(port, forward(port));
-  for (const [port, server] of servers) if (!ports.includes(port) && servers.delete(port)) server.close();
+  const now = Date.now();
+  for (const port of ports) {
+    lastSeen.set(port, now);
+    if (!servers.has(port)) servers.set(port, forward(port));
+  }
+  for (const [port, server] of servers)
+    if (now - lastSeen.get(port) > lingerMs && servers.delete(port)) server.close();
 }
 
 await follow();
 const child = spawn(program, args, { stdio: 'inherit' }).on('exit', (code) => process.exit(code ?? 1));
 process.on('SIGTERM', () => child.kill());
-for (;;) await sleep(500).then(follow);
+// A port can only linger if its container was seen, however briefly that ran.
+for (;;) await sleep(lingerMs > 0 ? 50 : 500).then(follow);

@@ -8,7 +8,11 @@ import { onlyPublishedPorts } from '../connection-code/only-published-ports';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-async function temporarySentinel(reachable: 'containers' | 'ports', changes: Partial<SentinelSpec> = {}) {
+async function temporarySentinel(
+  reachable: 'containers' | 'ports',
+  changes: Partial<SentinelSpec> = {},
+  env = {},
+) {
   const { host } = (await fixture.engine()).endpoint;
   const desktop = await onlyPublishedPorts(host);
   onTestFinished(desktop.close);
@@ -26,7 +30,7 @@ async function temporarySentinel(reachable: 'containers' | 'ports', changes: Par
     JSON.stringify(spec),
   ];
   const [program = '', ...args] = reachable === 'ports' ? [...desktop.prefix, ...use] : use;
-  const printed = await runProgram(program, args, { env: { DOCKER_HOST: host } });
+  const printed = await runProgram(program, args, { env: { ...env, DOCKER_HOST: host } });
   expect(await fixture.leftovers(spec.name)).toEqual([]);
   return JSON.parse(printed);
 }
@@ -38,6 +42,13 @@ test('where containers can be reached, each node keeps its own address', async (
 // The built-in engine's gateway is on loopback, so there only the connection to a running node fails.
 test('where only published ports can be reached, no address needs mapping', async () => {
   expect(await temporarySentinel('ports')).toEqual({ mapped: 0, needsAddressMap: false });
+});
+
+test('the second creation gets its required ports, although the first one releases them late', async () => {
+  expect(await temporarySentinel('ports', {}, { LINGER_MS: '2000' })).toEqual({
+    mapped: 0,
+    needsAddressMap: false,
+  });
 });
 
 test('on Docker too, no address needs mapping where only published ports can be reached', {

@@ -3,7 +3,6 @@
  * do not notice, because they also reach servers through the engine.
  */
 import { runsInContainerOf } from '../../docker/networks/own-container';
-import { isHostPortFree } from '../../docker/networks/ports';
 import { type Published, publishedAt } from '../../domain/model/addresses/addresses';
 import { Cancelled, Failure, withCause } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
@@ -89,17 +88,6 @@ export async function settlePorts(
     if (!(error instanceof Failure)) throw error;
     app.notify(withCause(error));
   }
-}
-
-/**
- * Such an engine also closes a port some time after its container has gone. A port that stays in use is no failure here:
- * whoever needs it next reports it.
- * @throws Cancelled
- */
-export async function waitUntilReleased(ports: readonly number[], signal: AbortSignal): Promise<void> {
-  const end = performance.now() + scaled(FIRST_PORT_MS);
-  for (const port of ports)
-    while (performance.now() < end && !(await isHostPortFree(port))) await rest(100, signal);
 }
 
 function portsOf(monitor: ServerAccess, { engine, nodes }: TopologySnapshot): Port[] {

@@ -17,12 +17,13 @@ import type { Text } from '../../domain/model/text';
 import { needsHostClients, publishesOnLoopback, reachesContainers } from '../../monitor/reachability';
 import { firstFreePort } from '../../operations/create/choose-ports';
 import { createTopology, type LoadData } from '../../operations/create/create-topology';
+import { releasePorts } from '../../operations/create/release-ports';
 import { fetchImage } from '../../operations/images/inspect-image';
 import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';
 import { secretsFor } from '../create/create';
-import { waitForPorts, waitUntilReleased } from '../create/published-ports';
+import { waitForPorts } from '../create/published-ports';
 import { searchWarning } from '../create/search-warning';
 import {
   assertFreePorts,
@@ -273,11 +274,8 @@ async function createReachable(
     await create(spec);
     if (await reachesContainers(monitor, id)) return;
     log.info('containers cannot be reached from here: creating the topology again for clients on the host');
-    const published =
-      monitor.store.get(id)?.nodes.flatMap(({ container }) => container?.publishedPort ?? []) ?? [];
-    await removeByLabel(engine, id);
+    await releasePorts(engine, () => removeByLabel(engine, id), signal, isWanted);
     await monitor.relist();
-    if (engine.local) await waitUntilReleased(published.filter(isWanted), signal);
   }
   return create({ ...spec, clients: 'host' });
 }

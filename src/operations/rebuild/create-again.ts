@@ -6,6 +6,7 @@ import type { Provisioner } from '../../monitor/roles';
 import { choosePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
 import { secretsFor } from '../create/new-secrets';
+import { releasePorts } from '../create/release-ports';
 import { removeByLabel } from '../removal/remove-topology';
 import { assertCreatorGone, specOfUnused } from './unused-remains';
 
@@ -52,7 +53,7 @@ export async function createAgain(
   );
   const engine = await monitor.connect();
   await operation.proveLock?.();
-  await removeByLabel(engine, id, operation.proveLock);
+  await releasePorts(engine, () => removeByLabel(engine, id, operation.proveLock), operation.signal);
   monitor.credentials.forget(id);
   await monitor.refresh();
   const origin = { id, file: file || topology.file, loadData };

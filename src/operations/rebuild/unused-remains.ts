@@ -19,6 +19,7 @@ import { isUp } from '../../domain/model/topology';
 import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { wasConnected } from '../../domain/topologies/rebuild/node-files';
 import type { NodeControl } from '../../monitor/roles';
+import { releasePorts } from '../create/release-ports';
 import { fetchImage } from '../images/inspect-image';
 import { removeByLabel } from '../removal/remove-topology';
 import { knownImages } from './choose-image';
@@ -121,5 +122,5 @@ export async function removeUnusedNetwork(
     containers.some(({ labels }) => labels?.topology === id) ||
     volumes.some(({ labels }) => labels[LABEL.topology] === id);
   // The container that holds a shared network may exist already.
-  if (!hasNodes) await removeByLabel(engine, id);
+  if (!hasNodes) await releasePorts(engine, () => removeByLabel(engine, id), signal);
 }

@@ -1,5 +1,10 @@
-import { afterAll, expect, test } from 'vitest';
-import { listTopologyContainers, removeContainer } from '../../../src/docker/containers/containers';
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import {
+  listTopologyContainers,
+  removeContainer,
+  startContainer,
+} from '../../../src/docker/containers/containers';
 import { Failure } from '../../../src/domain/model/failure';
 import { topologyHealth } from '../../../src/domain/model/health/topology-health';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
@@ -8,9 +13,11 @@ import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishTopology } from '../../../src/operations/lifecycle/bring-up';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { runProgram } from '../../fixtures/client-programs';
 import { Fixture, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { testLog } from '../../lab/test-log';
+import { onlyPublishedPorts } from '../connection-code/only-published-ports';
 import { createAndDie } from './create-and-die';
 
 const fixture = new Fixture();
@@ -86,4 +93,25 @@ test('one that lacks containers says that it can only be removed, and can be', a
   await removeTopology(monitor, id, work());
   expect(await fixture.leftovers(spec.name)).toEqual([]);
   monitor.dispose();
+});
+
+test('one that is created again keeps its ports, although the engine releases them late', async () => {
+  const spec = await fixture.spec('cluster', 'redis:8.0');
+  await createAndDie(spec, '(4 of 6)');
+  const engine = await fixture.engine();
+  // The creator may have died before it started any of them.
+  for (const { labels, facts } of await listTopologyContainers(engine)) {
+    if (labels?.name === spec.name) await startContainer(engine, facts.id, work().signal);
+  }
+  const { host } = engine.endpoint;
+  const desktop = await onlyPublishedPorts(host);
+  onTestFinished(desktop.close);
+  const [program, ...args] = desktop.prefix;
+  const finish = [process.execPath, '--import', 'tsx', join(__dirname, 'finish-interrupted.ts'), spec.name];
+  const printed = await runProgram(program, [...args, ...finish], {
+    env: { DOCKER_HOST: host, LINGER_MS: '2000' },
+  });
+  await fixture.monitor.refresh();
+  fixture.adopt(fixture.monitor.store.topologies.find(({ name }) => name === spec.name)?.id ?? '');
+  expect(JSON.parse(printed)).toEqual([0, 1, 2, 3, 4, 5].map((node) => spec.firstPort + node));
 });

@@ -39,10 +39,15 @@ export class Workbench {
       .filter({ has: this.page.getByText(title, { exact: true }) });
   }
 
-  /** Waits for the parts that VS Code loads in idle time, such as the one that runs code actions on save. */
+  /**
+   * Waits for the parts that VS Code loads in idle time, in its last two lifecycle phases. One runs code actions on
+   * save. Another registers a code action provider, which drops any request for Quick Fixes that is under way.
+   */
   async fullyLoaded(): Promise<void> {
-    await this.page.waitForFunction(
-      () => performance.getEntriesByName('code/didCreateWorkbenchContributions/3').length > 0,
+    await this.page.waitForFunction(() =>
+      [3, 4].every(
+        (phase) => performance.getEntriesByName(`code/didCreateWorkbenchContributions/${phase}`).length > 0,
+      ),
     );
   }
 

@@ -80,6 +80,32 @@ test('a failover goes on in its own window; another one takes over the latest ve
   expect(uniteEntries(late, early)).toEqual(late);
 });
 
+test('a failover that a window sees only after the command line has shared it is there once', () => {
+  const [commandLine, editor] = two();
+  const promoted = (node: string, old: string, at: number): TimelineEvent => ({
+    at,
+    kind: 'role',
+    severity: 'info',
+    what: text('{0} is master', node),
+    nodes: [`t/${node}`],
+    about: `role t/${node}`,
+    state: 'master',
+    part: { shard: 0, role: 'promotion', node: `t/${node}`, old: `t/${old}` },
+  });
+  commandLine.add(
+    operation('Failing over', { part: { shard: 0, role: 'begin', old: 't/a', isPlanned: true } }),
+  );
+  commandLine.add(promoted('b', 'a', 1000));
+  commandLine.add(operation('b is now master', { at: 1100, part: { shard: 0, role: 'result' } }));
+  editor.join(commandLine.kept());
+  editor.add(promoted('b', 'a', 1500));
+  expect(said(editor)).toEqual(['b is now master']);
+  // Someone else fails over and back at once.
+  editor.add(promoted('a', 'b', 3000));
+  editor.add(promoted('b', 'a', 5000));
+  expect(said(editor)).toEqual(['b is now master', 'b → a: failed over', 'a → b: failed over']);
+});
+
 test('two operations are two entries, even if they say the same; so are entries of earlier versions', () => {
   const [one, other] = two();
   one.add(operation('Done'));

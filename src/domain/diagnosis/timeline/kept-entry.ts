@@ -43,7 +43,7 @@ export function uniteEntries(present: readonly KeptEntry[], others: readonly Kep
 }
 
 /** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
-function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntry): boolean {
+export function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntry): boolean {
   if (unique) return false;
   const told = observed.filter(([what, at]) =>
     other.observed.some(([same, then]) => same === what && Math.abs(at - then) <= APART_MS),

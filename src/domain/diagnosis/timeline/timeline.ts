@@ -16,7 +16,7 @@ import {
   UNDER_WAY,
   withStep,
 } from './grouped-events';
-import { type KeptEntry, uniteEntries } from './kept-entry';
+import { isPartOf, type KeptEntry, uniteEntries } from './kept-entry';
 import { type ReportedEvent, reportEvent, type TimelineEvent, toldAgain, toldBetter } from './timeline-event';
 
 /** Maximum number of entries, and how long they are kept. */
@@ -159,6 +159,18 @@ export class Timeline {
       ...(failover.result ? [failover.result] : []),
     ];
     Object.assign(item, { entry: failoverEntry(failover), events, revision: this.#revision });
+    if (failover.promoted && this.#isToldAlready(item, failover.promoted.node)) this.#remove(item);
+  }
+
+  /**
+   * The process that ran a failover may share its entry before this window has polled the nodes. Only the node's latest
+   * failover counts, since it can be promoted again within seconds.
+   */
+  #isToldAlready(item: Item, promoted: string): boolean {
+    const latest = this.#items.findLast(
+      (other) => other !== item && other.entry.kind === 'failover' && other.entry.nodes.includes(promoted),
+    );
+    return latest?.kept?.unique === true && isPartOf(keptEntry(item), latest.kept);
   }
 
   /**
@@ -203,8 +215,7 @@ export class Timeline {
       this.#retell(item, rest);
       return;
     }
-    this.#items.splice(this.#items.indexOf(item), 1);
-    this.#forget(item.entry.id);
+    this.#remove(item);
   }
 
   #alone(event: TimelineEvent): void {
@@ -256,10 +267,12 @@ export class Timeline {
     const [oldest] = this.#items;
     if (!oldest || (this.#items.length <= MAX_ENTRIES && now - oldest.entry.at <= KEPT_MS)) return;
     const kept = new Set(withinLimits(this.#items, now));
-    for (const item of this.#items.filter((one) => !kept.has(one))) {
-      this.#items.splice(this.#items.indexOf(item), 1);
-      this.#forget(item.entry.id);
-    }
+    for (const item of this.#items.filter((one) => !kept.has(one))) this.#remove(item);
+  }
+
+  #remove(item: Item): void {
+    this.#items.splice(this.#items.indexOf(item), 1);
+    this.#forget(item.entry.id);
   }
 
   #forget(id: string): void {

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../src/docker/files/files';
 import { render, type Text } from '../../../src/domain/model/text';
@@ -80,6 +81,8 @@ onServers('redis:8.0', (image) => {
     const file = await readPlainFile(engine, containerOf(master).id, `${folder}/${path}`);
     if (!file) throw new Error('no append-only file');
     const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
+    // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
+    await sleep(1000);
     await putFiles(engine, containerOf(master).id, folder, [{ ...file, path, content }]);
     const remarks = await startNodes(fixture.monitor, [master.id], work());
     expect(remarks.map(({ what }) => render(what))).toEqual([

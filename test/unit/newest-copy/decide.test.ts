@@ -118,6 +118,23 @@ test.each([
   expect(outcomeIf(['commands r m'], 'start', 'm', killed, running)).toEqual(steps);
 });
 
+test('a killed master’s file with a later time goes on, unless a replica has more of its commands', () => {
+  const file = { ...hints, isAppendOnly: true, isTimeOfWrite: true };
+  const killed = master({
+    ...stopped({ kind: 'cutShort', hints: { ...file, changedAt: 20_000 } }),
+    masterUntil: 10_000,
+    exit: 'crash',
+  });
+  const running = replica({
+    copy: { ...copy('data'), hints: { ...file, changedAt: 9000, linkedUntil: 9000 } },
+  });
+  const start = (...found: string[]) => outcomeIf(found, 'start', 'm', killed, running);
+  expect(start('commands r m')).toEqual(['backUp m', 'promote r', 'follow m']);
+  expect(start('commands m r')).toEqual(['backUp r']);
+  expect(start('commands m r', 'commands r m')).toEqual(['backUp r']);
+  expect(start()).toEqual(['backUp r']);
+});
+
 test('the offset of a writable replica does not prove that it has no writes of its own', () => {
   const position = [{ replicationId: 'x', offset: 7 }];
   const ahead = master({ copy: { ...copy('data'), reaches: position } });

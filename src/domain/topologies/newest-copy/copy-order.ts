@@ -78,14 +78,19 @@ export class CopyOrder {
     // Say a master was killed between two snapshots. Any complete copy is the better guess, unless it is even older.
     if (b.copy.kind === 'stale' && a.copy.kind !== 'stale') return !changedLater(b, a);
     const wasMasterLater = isServing(a) || (a.masterUntil ?? 0) > (b.masterUntil ?? 0);
-    if (wasMasterLater) return changedLater(a, b) && (isTimeOfWrite(a) || this.hasKeysOf(a, b));
+    // Commands say more than file times: `redis-check-aof --fix` leaves a shorter file with a later time.
+    if (wasMasterLater)
+      return changedLater(a, b) && (isTimeOfWrite(a) || this.hasKeysOf(a, b)) && !this.#hasMoreCommands(b, a);
     if (b.masterUntil === undefined || b.copy.kind === 'stale') return changedLater(a, b) && isTimeOfWrite(a);
-    // `b` was the last master, so its file normally wins. But if it was killed while replica `a` was connected,
-    // `a` may have received writes that never reached the append-only file of `b`.
-    const wasLinked = (a.copy.hints?.linkedUntil ?? 0) > b.masterUntil - SAME_MOMENT_MS;
-    if (b.copy.kind === 'whole' || a.copy.kind === 'stale' || !wasLinked) return false;
-    if (!a.copy.hints?.isAppendOnly) return this.hasKeysOf(a, b);
-    return this.#compare('commands', a, b) === true && !this.#compare('commands', b, a);
+    // `b` was the last master, so its file normally wins.
+    if (a.copy.hints?.isAppendOnly) return this.#hasMoreCommands(a, b);
+    return wasLinkedAtKill(a, b) && this.hasKeysOf(a, b);
+  }
+
+  /** A hint: whether the append-only file of a replica goes on where that of its killed master ends. */
+  #hasMoreCommands(replica: Member, master: Member): boolean {
+    if (!replica.copy.hints?.isAppendOnly || !wasLinkedAtKill(replica, master)) return false;
+    return this.#compare('commands', replica, master) === true && !this.#compare('commands', master, replica);
   }
 
   #equality(a: Member, b: Member): Comparison {
@@ -101,6 +106,14 @@ export class CopyOrder {
     if (answer === undefined) this.question ??= question;
     return answer ?? false;
   }
+}
+
+/** A replica that was connected when its master was killed may have writes that never reached the master's file. */
+function wasLinkedAtKill(replica: Member, { masterUntil, copy }: Member): boolean {
+  if (masterUntil === undefined || copy.kind === 'whole' || copy.kind === 'stale') return false;
+  return (
+    replica.copy.kind !== 'stale' && (replica.copy.hints?.linkedUntil ?? 0) > masterUntil - SAME_MOMENT_MS
+  );
 }
 
 const isTimeOfWrite = ({ copy }: Member): boolean => copy.hints?.isTimeOfWrite === true;

@@ -2,7 +2,7 @@ import { Failure } from '../domain/model/failure';
 import { isRoleName } from '../domain/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { text } from '../domain/model/text';
-import { findNodeByName, hasContainer, observedRole } from '../domain/model/topology';
+import { findNodeByName, hasContainer, isPaused, observedRole } from '../domain/model/topology';
 
 /**
  * Finds a node by one of its names, or the first that has the role `master`, `replica` or `sentinel`.
@@ -33,8 +33,6 @@ export function selectContainerNodes(topology: TopologySnapshot, wanted: readonl
   if (absent) throw new Failure(text('{0} has no container on this engine', absent.name));
   return nodes;
 }
-
-export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
 
 /**
  * `unpause master` undoes `pause master`, although another node may be master by now. So a role means a paused node.

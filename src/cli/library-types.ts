@@ -156,12 +156,13 @@ export interface TestTopology {
   /** Freezes a node: connections stay open, but nothing answers. */
   pause(node: string): Promise<void>;
   /** A role means the node that had it when it was paused. */
-  unpause(node: string): Promise<void>;
+  unpause(node: string, options?: ChangeOptions): Promise<void>;
   /** Starts a node that was killed or stopped. */
-  start(node: string): Promise<void>;
-  stop(node: string): Promise<void>;
+  start(node: string, options?: ChangeOptions): Promise<void>;
+  /** What the node has only in memory is lost. Any other loss needs `acceptLoss`. */
+  stop(node: string, options?: ChangeOptions): Promise<void>;
   /** Restarts a node, which may save its data first. A master without persistence fails over beforehand. */
-  restart(node: string): Promise<void>;
+  restart(node: string, options?: ChangeOptions): Promise<void>;
   /** Moves slots of a cluster while clients keep working. */
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;
   /** Changes its size, settings or image while clients keep working. Another image is rolled out node by node. */

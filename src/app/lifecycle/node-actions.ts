@@ -118,7 +118,7 @@ export const NODE_ACTIONS = {
     doing: (who) => text('Unpausing {0}', who),
     done: (who) => text('Unpaused {0}', who),
     gathers: ['unpause'],
-    isExclusive: () => false,
+    isExclusive: () => 'ifNeeded',
   },
   /** SIGKILL without warning, like a crash. Like pausing, it needs a running container and is possible at any time. */
   kill: {

@@ -5,7 +5,7 @@ import { NEVER, type OperationContext } from '../../domain/model/operation-conte
 import { nothingChanged } from '../../domain/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { observedRole } from '../../domain/model/topology';
+import { isPaused, observedRole } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { stoppedAs } from '../../operations/copies/read-member';
 import { notRunning } from '../../operations/lifecycle/lifecycle';
@@ -14,7 +14,7 @@ import type { Application } from '../application';
 import { releaseLeftHolds, resumeLeftSentinels } from '../lifecycle/left-behind';
 import { actOnNodes, type ChosenNode, describeAction, type NodeActionName } from '../lifecycle/node-actions';
 import { consequencesOf } from '../lifecycle/node-consequences';
-import { isPaused, pausedNodeFor, selectContainerNodes } from '../select-node';
+import { pausedNodeFor, selectContainerNodes } from '../select-node';
 import { keepTopology } from '../temporary/keep-topology';
 import type { Proposal } from './proposal';
 
@@ -103,6 +103,7 @@ function nodesToChange(
 /**
  * Plans an action on the containers of nodes. If there are remarks, it runs only with `acceptLoss`.
  * @param wanted names or roles; all nodes if empty
+ * @param areRemarksAccepted what the stopping nodes have only in memory may go. Any other loss still needs `acceptLoss`
  * @throws Failure, Cancelled
  */
 export async function proposeNodeAction(
@@ -111,6 +112,7 @@ export async function proposeNodeAction(
   action: NodeActionName,
   wanted: readonly string[],
   signal: AbortSignal = NEVER,
+  areRemarksAccepted = false,
 ): Promise<Proposal<NodesChanged>> {
   // Like a stopped node, one without a container is restarted by starting it.
   if (action === 'restart' && topology.nodes.length === 0)
@@ -149,6 +151,7 @@ export async function proposeNodeAction(
     action,
     nodes.map((node) => ({ node, topology, isOnlyAwaited: silent.includes(node.id) })),
   );
+  if (areRemarksAccepted) return proposal;
   return {
     ...proposal,
     async run(operation) {

@@ -24,7 +24,7 @@ import { proposeReshard } from '../../app/proposals/reshard';
 import { creationWarnings, swarmWarnings, withChosenPassword } from '../../app/proposals/topology';
 import { clusterCheckReport, clusterCommand } from '../../app/reports/cluster-check-report';
 import { markdownText } from '../../app/reports/document';
-import { isPaused, selectContainerNodes, selectNode } from '../../app/select-node';
+import { selectContainerNodes, selectNode } from '../../app/select-node';
 import { reuseOrCreate } from '../../app/temporary/reusable-topology';
 import { createTemporary, type TemporaryTopology } from '../../app/temporary/temporary-topology';
 import { openTopology } from '../../app/topologies';
@@ -36,7 +36,7 @@ import { existing, Failure } from '../../domain/model/failure';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { observedRole } from '../../domain/model/topology';
+import { isPaused, observedRole } from '../../domain/model/topology';
 import { isRecord } from '../../domain/model/util/json';
 import type { Backup } from '../../domain/topologies/backup/backup';
 import { normalizeFields } from '../../domain/topologies/topology-file/topology-fields';
@@ -50,6 +50,7 @@ import { CHECK_TITLE, plainClusterCheck } from '../formats/plain-cluster-check';
 import { plainDrill } from '../formats/plain-drill';
 import type {
   ApplyResult,
+  ChangeOptions,
   ClusterCheckOptions,
   ClusterCheckResult,
   ClusterRecording,
@@ -163,14 +164,16 @@ function testTopology(
     if (paused.length === 0 || !paused.every(({ name: one }) => pausedAs.get(one))) return wanted;
     return (paused.find((one) => pausedAs.get(one.name) === wanted) ?? selectNode(topology, wanted)).name;
   };
-  const act = (action: NodeActionName) => (node: string) =>
-    run(async (topology) => {
-      const wanted = [nodeFor(topology, action, String(node))];
-      const proposal = await proposeNodeAction(app, topology, action, wanted, operation.signal);
-      // A test cannot answer a confirmation, and may lose data on purpose, say by restarting a master that saves nothing.
-      const { remarks } = await proposal.run({ ...operation, acceptLoss: true });
-      for (const remark of remarks) step(remark);
-    });
+  const act =
+    (action: NodeActionName) =>
+    (node: string, { acceptLoss }: ChangeOptions = {}) =>
+      run(async (topology) => {
+        const wanted = [nodeFor(topology, action, String(node))];
+        // A test that stops a server which saves nothing means to lose its memory.
+        const proposal = await proposeNodeAction(app, topology, action, wanted, operation.signal, true);
+        const { remarks } = await proposal.run({ ...operation, acceptLoss });
+        for (const remark of remarks) step(remark);
+      });
   let removal: Promise<void> | undefined;
   const remove = (): Promise<void> => {
     removal ??= inWords(async () => {

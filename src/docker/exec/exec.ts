@@ -8,7 +8,7 @@ import { type Text, text } from '../../domain/model/text';
 import { SocketLike } from '../../socket-like';
 import { withTimeout } from '../../time-limits';
 import { type Engine, request } from '../engine';
-import { engineWords } from '../engine-errors';
+import { engineWords, ignoreNotFound } from '../engine-errors';
 import { Demultiplexer, type Source, saysNotRun } from './demux';
 
 interface ExecResult {
@@ -110,7 +110,10 @@ class ExecStream extends SocketLike {
   private plain = '';
   private answered = false;
 
-  constructor(private readonly connection: Duplex) {
+  constructor(
+    private readonly connection: Duplex,
+    readonly execId: string,
+  ) {
     super();
     this.demultiplexer = new Demultiplexer((source, piece) => this.accept(source, piece));
     connection.on('data', (chunk: Buffer) => {
@@ -189,7 +192,15 @@ export async function openExec(
   options: ExecStreamOptions = {},
 ): Promise<ExecStream> {
   const open = (abortSignal: AbortSignal) => startExec(engine, id, cmd, abortSignal);
-  return new ExecStream((await request(engine, notRunIn(id, cmd), open, options)).stream);
+  const { stream, exec: made } = await request(engine, notRunIn(id, cmd), open, options);
+  return new ExecStream(stream, made.id);
+}
+
+/** Whether a program in a container has not exited yet. The engine forgets it some minutes after it has. @throws Failure */
+export async function isExecRunning(engine: Engine, execId: string): Promise<boolean> {
+  const what = text('The Docker engine "{0}" is not responding', engine.name);
+  const ask = (abortSignal: AbortSignal) => engine.docker.getExec(execId).inspect({ abortSignal });
+  return (await request(engine, what, ask).catch(ignoreNotFound))?.Running === true;
 }
 
 interface TunnelOptions extends ExecStreamOptions {
@@ -274,3 +285,10 @@ export function tunnelScript(port: number, host = '127.0.0.1'): string {
   ].join('; ');
   return `command -v nc >/dev/null 2>&1 && exec nc ${host} ${port}; exec bash -c '${bash}'`;
 }
+
+/**
+ * Like {@link tunnelScript}, but its connection stays open for some seconds from its start, whatever becomes of us. If its
+ * container is paused meanwhile, it stays open for a second after that.
+ */
+export const lingeringTunnel = (port: number, host: string | undefined, seconds: number): string =>
+  `{ sleep ${seconds} & cat; wait; sleep 1; } | { ${tunnelScript(port, host)}; }`;

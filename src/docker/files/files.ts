@@ -162,36 +162,6 @@ export async function readBeginning(
   return readArchive(engine, containerId, path, archiveBytes, beginningOfFile, signal);
 }
 
-/**
- * The last bytes of a regular file of a known size, or undefined if it does not exist. The engine sends all of it.
- * @throws Failure
- */
-export function readEnd(
-  engine: Engine,
-  containerId: string,
-  { path, bytes }: { readonly path: string; readonly bytes: number },
-  wanted: number,
-): Promise<Buffer | undefined> {
-  const ask = async (abortSignal: AbortSignal): Promise<Buffer | undefined> => {
-    let head = Buffer.alloc(0);
-    const rest: Buffer[] = [];
-    let toSkip = bytes - wanted;
-    for await (const chunk of await engine.docker
-      .getContainer(containerId)
-      .getArchive({ path, abortSignal })) {
-      if (head.length < BEGINNING_BYTES) head = Buffer.concat([head, Buffer.from(chunk)]);
-      if (toSkip < chunk.length) rest.push(Buffer.from(chunk).subarray(Math.max(0, toSkip)));
-      toSkip -= chunk.length;
-    }
-    const content = beginningOfFile(head);
-    const headerBytes = content && content.byteOffset - head.byteOffset;
-    return headerBytes === undefined
-      ? undefined
-      : Buffer.concat(rest).subarray(headerBytes, headerBytes + wanted);
-  };
-  return request(engine, unreadable(path, containerId), ask).catch(ignoreNotFound);
-}
-
 /** Allows for files of several gigabytes, which pass through the engine's connection. ms */
 const COPY_FILE_MS = 1_800_000;
 

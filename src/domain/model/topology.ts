@@ -81,6 +81,15 @@ export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'co
 export const isUp = ({ container }: NodeSnapshot): boolean =>
   container?.state === 'running' || container?.state === 'paused';
 
+export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
+
+/** Whether a node still has its memory, but is paused or cut off from its network. */
+export const isAbsent = (node: NodeSnapshot): boolean =>
+  isPaused(node) || node.container?.cutOffFrom !== undefined;
+
+/** Whether a node's container runs, where clients and other nodes can reach it. */
+export const isPresent = (node: NodeSnapshot): boolean => isUp(node) && !isAbsent(node);
+
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
 export function addressOf(node: NodeSnapshot): string | undefined {
   const host = hostOf(node);

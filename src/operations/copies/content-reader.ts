@@ -3,7 +3,7 @@ import { Cancelled, errorMessage, Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, isUp, keysOf } from '../../domain/model/topology';
+import { containerOf, isPaused, isUp, keysOf } from '../../domain/model/topology';
 import { getOrCreate } from '../../domain/model/util/cache';
 import { hasLastCommands } from '../../domain/topologies/copies/file-contents';
 import type { Comparison } from '../../domain/topologies/newest-copy/shard';
@@ -26,6 +26,8 @@ const HURRIED_KEYS = 30_000;
 
 const HURRIED_BYTES = 32 * 2 ** 20;
 
+const canReply = (node: NodeSnapshot): boolean => isUp(node) && !isPaused(node);
+
 /** Compares and counts what running or stopped nodes contain. Call {@link close} in the end. */
 export class ContentReader {
   readonly #loaded = new Map<string, Promise<TemporaryServer>>();
@@ -37,9 +39,14 @@ export class ContentReader {
     private readonly examine: (node: NodeSnapshot) => Promise<Examined & { readonly isEmpty: boolean }>,
   ) {}
 
-  /** A temporary server with the data of a stopped node; undefined if its files were not found. @throws Failure, Cancelled */
+  /**
+   * A temporary server with the data of a stopped or paused node. Undefined if its files were not found, or if they are
+   * only an earlier snapshot of a paused node.
+   * @throws Failure, Cancelled
+   */
   async loaded(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
     const { startup, files } = await this.examine(node);
+    if (isPaused(node) && files?.kind !== 'aof') return undefined;
     const engine = await this.monitor.connect();
     const { step, signal } = this.operation;
     const load = files && (() => loadFiles(engine, node, startup, files, signal));
@@ -107,7 +114,7 @@ export class ContentReader {
   }
 
   async #isLarge(node: NodeSnapshot): Promise<boolean> {
-    if (isUp(node)) return keysOf(node) > HURRIED_KEYS;
+    if (canReply(node)) return keysOf(node) > HURRIED_KEYS;
     return ((await this.examine(node)).files?.bytes ?? 0) > HURRIED_BYTES;
   }
 
@@ -133,7 +140,7 @@ export class ContentReader {
     node: NodeSnapshot,
     compare: (server: Server | undefined) => Promise<Comparison | undefined>,
   ): Promise<Comparison | undefined> {
-    if (isUp(node)) return reading(this.monitor, node, compare);
+    if (canReply(node)) return reading(this.monitor, node, compare);
     if ((await this.examine(node)).isEmpty) return compare(undefined);
     const server = await this.loaded(node);
     return server !== undefined && compare(server);

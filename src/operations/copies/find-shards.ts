@@ -1,6 +1,6 @@
 import { readFile } from '../../docker/files/files';
 import { parseClusterNodes } from '../../domain/model/parse/cluster-nodes';
-import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import {
   containerOf,
   isUp,
@@ -78,7 +78,9 @@ async function clusterShards(
   topology: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
 ): Promise<ShardNodes[]> {
-  const views = await settleAll(nodes.map((node) => peersOf(monitor, topology, node)));
+  const views = await settleAll(
+    nodes.map(async (node) => (await clusterViewOf(monitor, topology, node))?.peers ?? []),
+  );
   const claims = views
     .flat()
     .filter(({ slots }) => slots.length > 0)
@@ -105,16 +107,17 @@ async function clusterShards(
     }));
 }
 
-async function peersOf(
+/** What a cluster node has replied, or else what its file says. @throws Failure */
+export async function clusterViewOf(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-): Promise<readonly ClusterPeer[]> {
-  if (isUp(node) && node.answer.kind === 'data') return node.answer.cluster?.peers ?? [];
-  if (serversBeside(node, topology.nodes).length > 0) return [];
+): Promise<Pick<ClusterView, 'peers' | 'open'> | undefined> {
+  if (isUp(node) && node.answer.kind === 'data') return node.answer.cluster;
+  if (serversBeside(node, topology.nodes).length > 0) return undefined;
   const engine = await monitor.connect();
   const { id } = containerOf(node);
   const { clusterFile = '/data/nodes.conf' } = await readStartup(engine, id);
   const file = (await readFile(engine, id, clusterFile))?.toString() ?? '';
-  return parseClusterNodes(file.replace(/^vars .*/m, '')).peers;
+  return parseClusterNodes(file.replace(/^vars .*/m, ''));
 }

@@ -117,6 +117,10 @@ export async function examine(
   };
 }
 
+/** Whether a node has been the master at some time, according to its command or its log. */
+export const hasBeenMaster = ({ startup, history }: Examined): boolean =>
+  startup.mayFollow === undefined || history?.hasLed === true;
+
 function logsNotices({ directives }: Startup): boolean {
   const [level = 'notice'] = lastOf('loglevel', directives) ?? [];
   const [file = ''] = lastOf('logfile', directives) ?? [];

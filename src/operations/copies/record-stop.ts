@@ -1,12 +1,11 @@
 import { inspectContainer } from '../../docker/containers/containers';
-import { readEnd } from '../../docker/files/files';
 import { readStopRecords, writeStopRecord } from '../../docker/records/stop-records';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { parseInfo } from '../../domain/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { containerOf, dataNodes, observedRole, serversBeside } from '../../domain/model/topology';
 import { listFiles } from '../../domain/topologies/copies/examined-copy';
-import { appendedSince, recordAbout, recordOfStop } from '../../domain/topologies/copies/stop-record';
+import { recordAbout, recordOfStop } from '../../domain/topologies/copies/stop-record';
 import { pauseCommands } from '../../domain/topologies/failover/failover-plan';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
@@ -45,8 +44,10 @@ async function lastReply(
   node: NodeSnapshot,
   how: 'stop' | 'kill',
 ): Promise<Info | undefined> {
-  // The pause keeps a replica from applying more of its master's writes. That of a master has begun already.
-  const pause = how === 'stop' && observedRole(node) === 'replica' ? pauseCommands('pause') : [];
+  // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
+  // (redis.set_repl). A master that is stopped has been paused already.
+  const isMaster = observedRole(node) === 'master';
+  const pause = (how === 'kill') === isMaster ? pauseCommands('pause') : [];
   const connection = await monitor.connectionTo(node.id);
   const reply = (await connection.batch([...pause, ['INFO', 'all']], timeLimits.poll)).at(-1);
   if (reply instanceof Error) throw reply;
@@ -65,10 +66,7 @@ async function note(
   const found = await findDataFiles(engine, container, await readStartup(engine, container));
   const parts = info.get('aof_enabled') === '1' ? (found?.parts ?? []) : [];
   const earlier = recordAbout(await readStopRecords(engine), node.id, container);
-  const last = parts.at(-1);
-  const wanted = isKilled ? appendedSince(info, parts) : 0;
-  const end = last && wanted > 0 ? await readEnd(engine, container, last, wanted) : undefined;
-  const noted = recordOfStop({ info, parts, isKilled, earlier, appended: end?.toString('latin1') });
+  const noted = recordOfStop({ info, parts, isKilled, earlier });
   const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
   await writeStopRecord(engine, topology, {
     node: node.id,

@@ -5,7 +5,7 @@ import { someNames } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, isUp, observedRole } from '../../domain/model/topology';
+import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../domain/model/topology';
 import { getOrCreate } from '../../domain/model/util/cache';
 import type { Hints, Implication } from '../../domain/topologies/copies/copy';
 import { impliedByFarewell, runningCopy } from '../../domain/topologies/copies/examined-copy';
@@ -34,11 +34,13 @@ import { persistenceOf } from '../nodes/persistence';
 import { reportingWait } from '../nodes/report-wait';
 import { rest, settleAll } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';
+import { absentMember, freezeOf } from './absent-nodes';
 import { ContentReader } from './content-reader';
 import type { ShardNodes } from './find-shards';
 import {
   type Examined,
   examine,
+  hasBeenMaster,
   idAt,
   idOfAddress,
   memberOf,
@@ -73,6 +75,8 @@ export class ShardReader {
   wasCutShort = false;
   readonly #members = new Map<string, Member>();
   readonly #infos = new Map<string, Info>();
+  /** What the nodes that are paused or cut off have, as far as a start depends on that. */
+  readonly #absent = new Map<string, Info>();
   readonly #answers = new Map<string, Comparison>();
   /** By the question and the versions of both nodes' data. */
   readonly #compared = new Map<string, Comparison>();
@@ -93,12 +97,17 @@ export class ShardReader {
   ) {
     this.#contents = new ContentReader(monitor, operation, async (node) => ({
       ...(await this.#examine(node)),
-      isEmpty: !mayHaveData(this.member(node.id)),
+      isEmpty: this.#members.has(node.id) && !mayHaveData(this.member(node.id)),
     }));
   }
 
   node(nodeId: string): NodeSnapshot {
     return existing(this.topology.nodes.find(({ id }) => id === nodeId));
+  }
+
+  /** The reply by which the last plan has judged a node that is paused or cut off. */
+  judged(nodeId: string): Info | undefined {
+    return this.#absent.get(nodeId);
   }
 
   /** As of the last plan. */
@@ -110,7 +119,9 @@ export class ShardReader {
   async plan(action: Action, options: ReadOptions = {}): Promise<Plan> {
     const waiting = text('Reading the data of {0}', someNames(this.shard.nodes));
     await reportingWait(this.operation.step, waiting, () => this.#readRunning(options.catchUpMs ?? 0));
-    await (action.kind === 'start' ? this.#prepareStart(options) : this.#prepareStop(action, options));
+    await (action.kind === 'start'
+      ? this.#prepareStart(action.nodes, options)
+      : this.#prepareStop(action, options));
     const judge = (): Decision => decide(this.#facts(), action);
     const isHurried = action.kind === 'start' && !this.#hasMaster();
     let plan = await this.#answering(judge, { ...options, isHurried });
@@ -214,7 +225,7 @@ export class ShardReader {
     const read = async (node: NodeSnapshot): Promise<void> => {
       if (isUp(node)) this.#examined.delete(node.id);
       for (; ; await rest(5, this.operation.signal)) {
-        const info = await this.#infoOf(node);
+        const info = isUp(node) && observedRole(node) ? await this.#infoOf(node) : undefined;
         if (info) this.#infos.set(node.id, info);
         this.#members.set(node.id, memberOf(this.topology, node, info));
         const isCatchingUp = this.#isCatchingUp(node.id);
@@ -227,7 +238,6 @@ export class ShardReader {
   }
 
   async #infoOf(node: NodeSnapshot): Promise<Info | undefined> {
-    if (!isUp(node) || !observedRole(node)) return undefined;
     try {
       return await readFullInfo(this.monitor, node);
     } catch (error) {
@@ -266,9 +276,20 @@ export class ShardReader {
       for (const node of shard.nodes) this.#update(node.id, { isUnfit: !knowsOpenSlots(node, master) });
   }
 
-  async #prepareStart(options: ReadOptions): Promise<void> {
+  /** A paused master counts even if it stays paused, because no replica may be elected without its writes. */
+  async #readAbsent(node: NodeSnapshot, returns: boolean): Promise<void> {
+    const frozen = await freezeOf(await this.monitor.connect(), node);
+    const recorded = frozen && new Map(Object.entries(frozen.info));
+    const info = isPaused(node) || !returns ? recorded : await this.#infoOf(node);
+    if (!info || !(returns || info.get('role') === 'master')) return;
+    this.#absent.set(node.id, info);
+    this.#members.set(node.id, memberOf(this.topology, node, info));
+  }
+
+  async #prepareStart(starting: readonly string[], options: ReadOptions): Promise<void> {
     const { nodes, named } = this.shard;
-    const stopped = nodes.filter((node) => !isUp(node));
+    await settleAll(nodes.filter(isAbsent).map((node) => this.#readAbsent(node, starting.includes(node.id))));
+    const stopped = nodes.filter((node) => !isUp(node) || this.#absent.has(node.id));
     await settleAll(stopped.map((node) => this.#readDetails(node, options)));
     const [master, ...moreMasters] = stopped.filter(({ id }) => this.member(id).follows === undefined);
     const stop = stoppedMastersIn(await this.#readRecords()).find(({ node }) => node === named);
@@ -300,9 +321,7 @@ export class ShardReader {
 
   /** Whether a node that is not the master now has been one, according to its command or its log. */
   async #isOldMaster(nodeId: string): Promise<boolean> {
-    if (isServing(this.member(nodeId))) return false;
-    const { startup, history } = await this.#examine(this.node(nodeId));
-    return startup.mayFollow === undefined || history?.hasLed === true;
+    return !isServing(this.member(nodeId)) && hasBeenMaster(await this.#examine(this.node(nodeId)));
   }
 
   #readRecords(): Promise<TakeDownRecord[]> {
@@ -329,7 +348,8 @@ export class ShardReader {
     const examined = await reportingWait(this.operation.step, shown, () => this.#examine(node));
     this.#notes ??= monitor.connect().then(readStopRecords);
     const note = recordAbout(await this.#notes, node.id, containerOf(node).id);
-    const info = this.#infos.get(node.id);
+    const absent = this.#absent.get(node.id);
+    const info = absent ?? this.#infos.get(node.id);
     const recorded = {
       records: info ? [] : await this.#readRecords(),
       note,
@@ -346,6 +366,8 @@ export class ShardReader {
     this.#links.set(node.id, links);
     if (!info) this.#stopped.set(node.id, change);
     this.#update(node.id, change);
+    if (absent)
+      this.#update(node.id, absentMember(this.member(node.id), absent, Boolean(examined.startup.configFile)));
   }
 
   async #count(node: NodeSnapshot, { isUrgent }: ReadOptions): Promise<void> {

@@ -2,9 +2,13 @@ import { takeOverAttached } from '../../docker/containers/helper-container';
 import type { InterruptedDrill } from '../../domain/clients/drill/interrupted-drill';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
+import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import type { NodeControl, ServerAccess } from '../../monitor/roles';
+import { isAbsent, isPaused, isUp } from '../../domain/model/topology';
+import type { Provisioner, ServerAccess } from '../../monitor/roles';
+import { reconnectNode, startNodes, unpauseNodes } from '../lifecycle/lifecycle';
 import { explained } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { ClientConnections, removeKeys } from './drill-client';
 import { restoreSettings } from './drill-settings';
@@ -20,7 +24,7 @@ const MASTER_MS = 60_000;
  * @throws Failure, Cancelled
  */
 export async function undoInterruptedDrill(
-  monitor: NodeControl,
+  monitor: Provisioner,
   drill: InterruptedDrill,
   operation: OperationContext,
 ): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
@@ -32,10 +36,11 @@ export async function undoInterruptedDrill(
   if (node?.container?.id === drill.container) {
     const doing = text('Restoring {0} after an interrupted failure drill', node.name);
     operation.step(doing);
-    await endFault(monitor, drill, operation).catch((error: unknown) => {
+    const said = await restoreNode(monitor, drill, node, operation).catch((error: unknown) => {
       record.abandon();
       throw explained(doing, error);
     });
+    remarks.push(...said.map(({ what }) => what));
     const config = drill.settings && new Map(Object.entries(drill.settings));
     if (config)
       remarks.push(...(await restoreSettings(monitor, node, { config, users: undefined }, operation)));
@@ -49,6 +54,23 @@ export async function undoInterruptedDrill(
     await record.release();
     await monitor.relistAfterwards();
   }
+}
+
+/** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
+async function restoreNode(
+  monitor: Provisioner,
+  drill: InterruptedDrill,
+  node: NodeSnapshot,
+  operation: OperationContext,
+): Promise<readonly Remark[]> {
+  const end = () => endFault(monitor, drill, operation);
+  if (isAbsent(node) && !isPaused(node)) return reconnectNode(monitor, node, operation, end);
+  const unsaved = drill.persistence === 'none' ? [node.id] : [];
+  const remarks = isPaused(node)
+    ? await unpauseNodes(monitor, [node.id], operation)
+    : await startNodes(monitor, isUp(node) ? [] : [node.id], operation, { comesBack: true, unsaved });
+  await end();
+  return remarks;
 }
 
 /** @returns false if no master accepts the deletion @throws Cancelled */

@@ -57,7 +57,12 @@ export async function promote(
 ): Promise<FailoverOutcome> {
   await monitor.connect();
   const topology = await monitor.query(topologyId);
-  const promotion = { ...planned(topology, nodeId, method), ...(isCompared && { overwrites: [] }) };
+  const promotion = {
+    ...planned(topology, nodeId, method),
+    ...(isCompared && { overwrites: [] }),
+    // The caller makes it a replica before anybody can reach it.
+    ...(isForStart && { fenced: undefined }),
+  };
   try {
     const outcome = await carryOut(monitor, topology, promotion, operation, isForStart);
     // Whoever promotes a replica has been told what it lacks.

@@ -9,7 +9,7 @@ import { NEVER, type OperationContext } from '../../domain/model/operation-conte
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { isUp, observedRole, sentinelsMaster } from '../../domain/model/topology';
+import { isPaused, isUp, masterOf, observedRole, sentinelsMaster } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { REWRITE } from '../../domain/topologies/failover/failover-plan';
 import {
@@ -125,7 +125,7 @@ async function release(
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
       if (sentinelsMaster(topology) && !hasPromoted(node))
         await awaitReconnection(monitor, node, hold.masterName, operation);
-    } else if (!(await isSafe(node))) return { node: node.id, what: staysHeld(node.name, setting) };
+    } else if (!(await isSafe(node))) return { node: node.id, what: staysHeld(node, setting, topology) };
     await connection.run(setCommand(hold, hold.value));
     if (hold.masterName === undefined && (await isInFile(monitor, node, hold))) await connection.run(REWRITE);
     return undefined;
@@ -147,14 +147,16 @@ const hasPromoted = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'sentinel' &&
   (answer.views[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false);
 
-const staysHeld = (replica: string, setting: string): Text =>
-  text(
+function staysHeld(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
+  const master = masterOf(replica, topology);
+  return text(
     '{0} lacks data that its master has, so it is not promoted ({1}) until that master is back or replaced. To keep that data, use {2}. To promote it and lose that data, use {3}.',
-    replica,
+    replica.name,
     setting,
-    userAction('startAll'),
+    userAction(master && isPaused(master) ? 'unpauseNode' : 'startAll'),
     userAction('failover'),
   );
+}
 
 async function mayBePromoted(
   monitor: NodeControl,

@@ -9,6 +9,7 @@ import { startServer } from '../../docker/containers/start-server';
 import type { Engine } from '../../docker/engine';
 import { ignoreNotFound } from '../../docker/engine-errors';
 import { assertHolder, stopIdleHolder } from '../../docker/networks/shared-network';
+import { forgetEndedAbsences } from '../../docker/records/absence-records';
 import { forgetStopRecords } from '../../docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../docker/records/stopped-topologies';
 import { refuseLoss } from '../../domain/model/loss';
@@ -37,9 +38,11 @@ import type { Remark } from '../nodes/remark';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { discardSyncSnapshots } from '../snapshots/sync-snapshot';
-import { assertStoppable } from '../take-down/assert-stoppable';
+import { assertStoppable, type Server } from '../take-down/assert-stoppable';
 import { bringBack } from '../take-down/bring-back';
 import { finishOpenSlots } from '../take-down/finish-open-slots';
+import { freeze } from '../take-down/freeze';
+import { endIsolation } from '../take-down/isolation';
 import { stopContainerOf } from '../take-down/stop-container';
 import { confirmStarted } from '../verify/node-states';
 
@@ -371,23 +374,43 @@ export async function restartNodes(
   return remarks;
 }
 
-const onEach =
-  (step: (name: string) => Text, act: Act) =>
-  (monitor: NodeControl, nodeIds: readonly string[], operation: OperationContext) =>
-    each(monitor, nodeIds, operation, step, act);
-
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
-export const pauseNodes = onEach((name) => text('Pausing {0}', name), pauseContainer);
+export async function pauseNodes(
+  monitor: NodeControl,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+): Promise<readonly Remark[]> {
+  await forgetEndedAbsences(await monitor.connect());
+  const pause: Act = (engine, id, signal) => {
+    const server = serverIn(monitor, nodeIds, id);
+    // In an exercise, the learner is meant to see what a master does when it wakes up.
+    return server && !server.topology.exercise
+      ? freeze(monitor, server, signal)
+      : pauseContainer(engine, id, signal);
+  };
+  return each(monitor, nodeIds, operation, (name) => text('Pausing {0}', name), pause);
+}
 
-/** @throws Failure, Cancelled */
+const serverIn = (
+  { store }: TopologyReader,
+  nodeIds: readonly string[],
+  containerId: string,
+): Server | undefined =>
+  nodeIds.map((id) => store.findNode(id)).find((one) => one?.node.container?.id === containerId);
+
+/** A master that was replaced meanwhile comes back as a replica. @throws LossRefused, Failure, Cancelled */
 export function unpauseNodes(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const unpaused: string[] = [];
-  const unpause = async (ids: readonly string[]): Promise<void> => {
-    await each(monitor, ids, operation, (name) => text('Unpausing {0}', name), unpauseContainer);
+  const wake: Act = (engine, id, signal) => {
+    const server = serverIn(monitor, nodeIds, id);
+    return (server && !isUp(server.node) ? startServer : unpauseContainer)(engine, id, signal);
+  };
+  const unpause = async (ids: readonly string[], own: OperationContext): Promise<void> => {
+    await each(monitor, ids, own, (name) => text('Unpausing {0}', name), wake);
     unpaused.push(...ids);
   };
   return bringBack(monitor, nodeIds, operation, unpause).catch((error: unknown) => {
@@ -395,6 +418,24 @@ export function unpauseNodes(
       error,
       already(monitor, unpaused, (names) => text('Already unpaused: {0}.', names)),
     );
+  });
+}
+
+/**
+ * Brings back a node that is cut off from its network.
+ * @param connect connects its container, unless an interrupted start has taken its networks
+ * @throws LossRefused, Failure, Cancelled
+ */
+export function reconnectNode(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  operation: OperationContext,
+  connect: () => Promise<unknown>,
+): Promise<readonly Remark[]> {
+  return bringBack(monitor, [node.id], operation, async () => {
+    await endIsolation(await monitor.connect(), [containerOf(node).id]);
+    await connect();
+    await monitor.relist();
   });
 }
 
@@ -411,9 +452,7 @@ export const killNodes = (
     (name) => text('Killing {0}', name),
     (engine, id, signal) => {
       const kill = () => killContainer(engine, id, 'SIGKILL', signal);
-      const server = nodeIds
-        .map((one) => monitor.store.findNode(one))
-        .find((one) => one?.node.container?.id === id);
+      const server = serverIn(monitor, nodeIds, id);
       return server ? withStopRecord(monitor, server, 'kill', kill) : kill();
     },
   );

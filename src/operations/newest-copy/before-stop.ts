@@ -211,7 +211,7 @@ function refuseRestart(
   if (!loss) return;
   const { what, next } = describeLoss(loss, (id) => reader.node(id).name);
   const others = reader.shard.nodes.filter((one) => one !== node);
-  // The test library accepts every loss, but a restart is not meant to empty a shard that has replicas.
+  // Whatever the user accepts, a restart is not meant to empty a shard that has replicas.
   if (loss.kind === 'overwritten' || others.some((one) => isUp(one) && keysOf(one) > 0))
     refuseLoss(operation, [what], next);
   else if (node.container?.state === 'paused')

@@ -3,7 +3,7 @@ import { refuseLoss } from '../../domain/model/loss';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { isUp } from '../../domain/model/topology';
+import { isAbsent, isPresent } from '../../domain/model/topology';
 import { failingOver } from '../../domain/topologies/failover/plan-failover';
 import { type Plan, stepsOf } from '../../domain/topologies/newest-copy/decision';
 import { describeLoss } from '../../domain/topologies/newest-copy/describe-loss';
@@ -45,7 +45,7 @@ export async function planStarts(
   const plans = shards.flatMap((shard) => {
     const isVoter = (id: string): boolean => shards.some((other) => other !== shard && other.named === id);
     const startsVoters = starting.some(
-      (node) => !isUp(node) && (node.intended === 'sentinel' || isVoter(node.id)),
+      (node) => !isPresent(node) && (node.intended === 'sentinel' || isVoter(node.id)),
     );
     const isAffected = startsVoters || starting.some((node) => shard.nodes.includes(node));
     // Servers in one container cannot be started apart.
@@ -71,7 +71,7 @@ export async function planSafeStarts(
     const plans = await planStarts(monitor, topology, nodeIds, operation, options);
     const losses = plans.flatMap(({ reader, losses }) =>
       losses.map((loss) => ({
-        ...describeLoss(loss, (id) => reader.node(id).name),
+        ...describeLoss(loss, (id) => reader.node(id).name, isAbsent(reader.node(loss.node))),
         kind: loss.kind,
         node: reader.node(loss.node),
       })),

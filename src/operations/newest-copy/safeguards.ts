@@ -1,13 +1,15 @@
 /** The steps of a plan that come before any node stops or starts. */
 
 import { Failure } from '../../domain/model/failure';
-import { LossRefused } from '../../domain/model/loss';
+import { LossRefused, refuseLoss } from '../../domain/model/loss';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { containerOf, isUp } from '../../domain/model/topology';
+import { containerOf, isPaused, isUp } from '../../domain/model/topology';
 import { type Step, stepsOf } from '../../domain/topologies/newest-copy/decision';
+import { stopMasterFirst } from '../../domain/topologies/newest-copy/describe-loss';
 import type { NodeControl } from '../../monitor/roles';
 import { backUpNode } from '../backup/create-backup';
+import { withReply } from '../copies/absent-nodes';
 import type { ShardReader } from '../copies/shard-reader';
 import type { Remark } from '../nodes/remark';
 
@@ -29,16 +31,25 @@ export async function backUpDoubtful(
     const say = (what: Text): void =>
       void remarks.push({ node: node.id, what: text('{0} {1}', doubt, what), isAboutData: true });
     try {
-      const loaded = isUp(node) ? undefined : await reader.loaded(node);
-      if (!isUp(node) && !loaded)
+      const loaded = isUp(node) && !isPaused(node) ? undefined : await reader.loaded(node);
+      if (isPaused(node) && !loaded)
+        refuseLoss(
+          operation,
+          [doubt, text('It has no append-only file, so it cannot be backed up while it is paused.')],
+          stopMasterFirst(node.name, other.name),
+        );
+      else if (!isUp(node) && !loaded)
         say(text('Its data files were not found, so they were neither compared nor backed up.'));
       else {
         await operation.proveLock?.();
-        const { name } = await backUpNode(monitor, reader.topology, node, operation, loaded);
+        const judged = reader.judged(node.id);
+        const source = judged && !loaded ? withReply(node, judged) : node;
+        const { name } = await backUpNode(monitor, reader.topology, source, operation, loaded);
         say(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
       }
     } catch (error) {
-      if (!(error instanceof Failure) || error instanceof LockLost) throw error;
+      if (!(error instanceof Failure) || error instanceof LockLost || error instanceof LossRefused)
+        throw error;
       const failed = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
       const outcome = isUp(node) ? text('Nothing was changed.') : text('{0} stays stopped.', node.name);
       throw new LossRefused(joinTexts([doubt, failed, outcome], ' ') ?? failed, {

@@ -6,7 +6,7 @@ import type { ServerAccess } from '../../monitor/roles';
 import { askStrandedKeys } from '../../redis/query-stranded-keys';
 
 /** Which servers delete the keys of other masters' slots: when a master starts, and when a replica becomes one. */
-const DELETES = {
+export const DELETES_STRANDED_KEYS = {
   start: (version: ServerVersion): boolean => atLeast(version, 8, version.product === 'valkey' ? 0 : 4),
   failover: (version: ServerVersion): boolean => version.product === 'valkey' && atLeast(version, 9, 0),
 };
@@ -15,11 +15,11 @@ const DELETES = {
 export async function lossOfStrandedKeys(
   monitor: ServerAccess,
   { id, name, answer }: NodeSnapshot,
-  at: keyof typeof DELETES,
+  at: keyof typeof DELETES_STRANDED_KEYS,
 ): Promise<Text[]> {
   if (answer.kind !== 'data' || !answer.cluster || answer.replication.role !== 'master') return [];
   const version = versionOf(answer.server);
-  if (version && !DELETES[at](version)) return [];
+  if (version && !DELETES_STRANDED_KEYS[at](version)) return [];
   const stranded = await askStrandedKeys(await monitor.connectionTo(id));
   if (stranded.kind !== 'found') return [];
   const keys = formatCount(stranded.keys);

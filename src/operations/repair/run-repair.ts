@@ -23,7 +23,7 @@ import { afterChanges, nothingChanged } from '../../domain/model/partly-done';
 import type { Repair } from '../../domain/model/rules/remedy';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { containerOf, findNodeByName, observedRole } from '../../domain/model/topology';
+import { containerOf, findNodeByName, isAbsent, observedRole } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import { promotions, shardFor } from '../../domain/topologies/failover/plan-failover';
@@ -32,7 +32,7 @@ import { keepOverwritten } from '../failover/keep-overwritten';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
 import { releaseHolds } from '../holds/release-holds';
-import { startNodes, unpauseNodes } from '../lifecycle/lifecycle';
+import { reconnectNode, startNodes, unpauseNodes } from '../lifecycle/lifecycle';
 import { resumeSentinels } from '../lifecycle/resume-sentinels';
 import { finishMigration, undoMigration } from '../migration/close-migration';
 import { countKeys, MigrationNodes } from '../migration/migration-node';
@@ -192,7 +192,8 @@ async function doStep(
     case 'recreate':
       return recreateNode(monitor, topology, step, operation, remarks);
     case 'join':
-      return joinNetwork(monitor, topology, step, operation);
+      remarks.push(...(await joinNetwork(monitor, topology, step, operation)));
+      return;
     case 'renewCertificates':
       return renewCertificate(monitor, topology, step, operation);
     case 'renewSentinelId':
@@ -334,15 +335,19 @@ async function takeOver(
   return (await promote(monitor, topology.id, to.id, way.method, operation, { isForStart })).remarks ?? [];
 }
 
-/** Connects a node's running container to a network. @throws Failure, Cancelled */
+/** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
 async function joinNetwork(
   monitor: NodeControl,
   topology: TopologySnapshot,
   { node: { id, name }, network, address }: JoinStep,
-  { signal }: OperationContext,
-): Promise<void> {
+  operation: OperationContext,
+): Promise<Text[]> {
   const node = topology.nodes.find((n) => n.id === id);
   if (!node) throw new Failure(text('Node {0} no longer exists.', name));
-  await connectNetwork(await monitor.connect(), containerOf(node).id, network, { address }, signal);
+  const engine = await monitor.connect();
+  const connect = () => connectNetwork(engine, containerOf(node).id, network, { address }, operation.signal);
+  // The plan has protected the data of a node that could be asked.
+  const remarks = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
   await monitor.relist();
+  return (remarks ?? []).map(({ what }) => what);
 }

@@ -6,12 +6,9 @@ import { text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { hasAllKeysOf } from '../../domain/topologies/copies/compare-replies';
-import { PROMOTE } from '../../domain/topologies/failover/failover-plan';
+import { FOLLOW_NOBODY, PROMOTE } from '../../domain/topologies/failover/failover-plan';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
-
-/** Nothing can listen on port 0, so a replica of this address keeps its data. */
-const FOLLOW_NOBODY = ['REPLICAOF', '127.0.0.1', '0'];
 
 /**
  * Ends the writes on a master that a step is about to make a replica because it has no data of its own, and checks that

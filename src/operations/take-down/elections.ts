@@ -6,7 +6,8 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import {
-  isUp,
+  isAbsent,
+  isPresent,
   masterOf,
   nodeAt,
   peersById,
@@ -99,12 +100,19 @@ export async function afterClusterElection(
   while (Date.now() < end && isElecting(await monitor.query(topologyId))) await rest(100, signal);
 }
 
-/** Whether a replica takes its stopped master for failed, and enough masters are left to vote for it. */
+/** The running replicas of those of these cluster nodes that are paused or cut off. Such a master is writable at once. */
+export const replicasOfAbsent = (now: TopologySnapshot, nodeIds: readonly string[]): NodeSnapshot[] =>
+  now.nodes.filter((node) => {
+    const master = masterOf(node, now);
+    return master !== undefined && nodeIds.includes(master.id) && isAbsent(master);
+  });
+
+/** Whether a replica takes its missing master for failed, and enough masters are left to vote for it. */
 function isCandidate(replica: NodeSnapshot, now: TopologySnapshot): boolean {
   const self = selfPeer(replica);
   const view = replica.answer.kind === 'data' ? replica.answer.cluster : undefined;
   const master = masterOf(replica, now);
-  if (!self || !view || !master || isUp(master) || self.flags.includes('nofailover')) return false;
+  if (!self || !view || !master || isPresent(master) || self.flags.includes('nofailover')) return false;
   const hasFailed = peersById(view)
     .get(self.masterId ?? '')
     ?.flags.some((flag) => flag.startsWith('fail'));

@@ -3,19 +3,14 @@
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { sentinelViews } from '../../domain/model/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
-import { parseInfo } from '../../domain/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, findNodeByName, nodeAt, selfPeer, sentinelsMaster } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
-import { hasRunNoWrite, isUnchanged } from '../../domain/topologies/copies/running-copy';
 import {
-  DROP_CLIENTS,
   type NodeRef,
   nodeRef,
   type Promotion,
-  pauseCommands,
-  RELEASE,
   replicaOfCommand,
 } from '../../domain/topologies/failover/failover-plan';
 import { newMasterRef } from '../../domain/topologies/failover/master-address';
@@ -24,17 +19,11 @@ import { namedBySentinels } from '../../domain/topologies/take-down/succession';
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
 import { promote } from '../failover/promote';
-import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { runFailover } from '../failover/run-failover';
-import { StepLog } from '../failover/switch-roles';
 import { isServerTrouble } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { readSettings } from '../settings/server-settings';
 import { FAILED_OVER_MS } from './elections';
-
-/** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
-export type AfterStart = readonly [nodeId: string, act: () => Promise<Text | undefined>];
 
 export const startupOf = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
   readStartup(await monitor.connect(), containerOf(node).id);
@@ -130,60 +119,8 @@ export async function handBack(
   }
 }
 
-/**
- * Makes a node that would start as a second master follow the real one. It would otherwise accept writes until the
- * sentinels demote it, and these would be lost.
- * @throws Failure
- */
-export async function follow(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  master: NodeSnapshot,
-  operation: OperationContext,
-): Promise<AfterStart[]> {
-  // The files of discovered topologies are the user's.
-  if (topology.origin === 'created') {
-    const steps = new StepLog(operation, monitor.log);
-    const { untold } = await rejoinAsReplicas(monitor, topology, [nodeRef(node)], nodeRef(master), steps);
-    if (untold.length === 0) return [];
-  }
-  const place = placeOf(await monitor.query(topology.id), master);
-  const demote = async (): Promise<Text | undefined> => {
-    const connection = await monitor.connectionTo(node.id);
-    // Unlike REPLICAOF, a pause is accepted while the server loads its data, so it then begins before the first write.
-    const [, reply] = await connection.batch([...pauseCommands('pause'), ['INFO', 'all']]);
-    await connection.run(['PING']);
-    await lendLogin(monitor, master, node);
-    await connection.run(replicaOfCommand(place));
-    await connection.batch([DROP_CLIENTS, RELEASE]);
-    const info = parseInfo(String(reply));
-    const hadNoWrite = typeof reply === 'string' && (isUnchanged(info) || hasRunNoWrite(info));
-    if (info.get('role') === 'slave' || hadNoWrite) return undefined;
-    return text(
-      'The container of {0} starts it as a master. Any writes that it accepted in the moment before it became a replica of {1} are lost.',
-      node.name,
-      master.name,
-    );
-  };
-  return [[node.id, demote]];
-}
-
-/** A node that was set up only as a master has no login for its successor. */
-async function lendLogin(monitor: NodeControl, from: NodeSnapshot, to: NodeSnapshot): Promise<void> {
-  if (monitor.store.findNode(from.id)?.node.container?.state !== 'running') return;
-  const connection = await monitor.connectionTo(to.id);
-  const { config: own } = await readSettings(connection);
-  const { config: its } = await readSettings(await monitor.connectionTo(from.id));
-  const user = its?.get('masteruser');
-  const password = its?.get(user ? 'masterauth' : 'requirepass');
-  if (own?.get('masterauth') !== '' || !password) return;
-  if (user) await connection.run(['CONFIG', 'SET', 'masteruser', user]);
-  await connection.run(['CONFIG', 'SET', 'masterauth', password]);
-}
-
 /** The address under which the sentinels know a master, if they do. */
-function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
+export function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
   const master = findNodeByName(now, id);
   const view = sentinelViews(now).find(
     (one) => nodeAt(now, one.view.masterIp, one.view.masterPort) === master,

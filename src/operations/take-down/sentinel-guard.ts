@@ -3,7 +3,7 @@ import { errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, dataNodes, isUp, observedRole } from '../../domain/model/topology';
+import { containerOf, dataNodes, isPresent, isUp, observedRole } from '../../domain/model/topology';
 import { isNeverElected } from '../../domain/topologies/failover/plan-failover';
 import { detectionMs, namedBySentinels } from '../../domain/topologies/take-down/succession';
 import type { NodeControl } from '../../monitor/roles';
@@ -24,7 +24,7 @@ export class SentinelGuard {
   /** Ids of the replicas that it has held back, because the sentinels could not be told to wait. */
   heldReplicas: readonly string[] = [];
   hasHolds = false;
-  /** The stopped data nodes that start beside live sentinels. */
+  /** The data nodes that come back beside live sentinels. */
   readonly #starting: readonly NodeSnapshot[];
 
   /** @param nodeIds the nodes that start; none if the sentinels are to be left alone */
@@ -36,13 +36,13 @@ export class SentinelGuard {
   ) {
     const isWatched = topology.nodes.some((node) => node.intended === 'sentinel' && isUp(node));
     this.#starting = dataNodes(topology).filter(
-      (node) => isWatched && nodeIds.includes(node.id) && !isUp(node),
+      (node) => isWatched && nodeIds.includes(node.id) && !isPresent(node),
     );
   }
 
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
   async awaited(): Promise<NodeSnapshot | undefined> {
-    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isUp)) return undefined;
+    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isPresent)) return undefined;
     return this.#namedIn(await this.monitor.query(this.topology.id));
   }
 
@@ -50,7 +50,7 @@ export class SentinelGuard {
   async beforePlan(): Promise<void> {
     const { monitor, operation } = this;
     const { id } = this.topology;
-    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isUp)) return;
+    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isPresent)) return;
     const before = await monitor.query(id);
     const master = this.#namedIn(before);
     if (master && operation.withLock) await this.#untilNoticed(master, before);

@@ -104,3 +104,23 @@ test('a test changes the version under its client, and no backup outlives it', {
   expect(await client.get('kept')).toBe('yes');
   expect(await savedVolumes(await fixture.engine(), redis.name)).toEqual([]);
 });
+
+test('a start gives up a stopped master’s writes only with acceptLoss', async () => {
+  const redis = await startTopology({ image: 'redis:8.0', shape: 'sentinel', replicas: 1 });
+  onTestFinished(() => redis.remove());
+  const nodes = await redis.status();
+  const [master, replica] = ['master', 'replica'].map((role) => nodes.find((one) => one.role === role));
+  const send = async (port: number | undefined, command: string, ...args: string[]) => {
+    const client = new Redis(port ?? Number.NaN, '127.0.0.1');
+    return client.call(command, ...args).finally(() => client.disconnect());
+  };
+  await redis.stop('replica');
+  await send(master?.port, 'SET', 'k', 'v');
+  await redis.stop('master');
+  await redis.start('replica');
+  const priority = () => send(replica?.port, 'CONFIG', 'GET', 'replica-priority');
+  expect(await priority()).toEqual(['replica-priority', '0']);
+  await redis.stop(String(replica?.name));
+  await redis.start(String(replica?.name), { acceptLoss: true });
+  expect(await priority()).toEqual(['replica-priority', '100']);
+});

@@ -66,32 +66,37 @@ onServers('redis:8.0', (image) => {
     await keepsAll(t);
   });
 
-  test('a master that was killed before it wrote its last changes to disk does not come back without them', async () => {
-    const t = await create('replication', image);
-    const master = headOf(t);
-    await put(master, 100);
-    expect(await fixture.run(master, 'WAIT', '2', '10000')).toBe(2);
-    await killNodes(fixture.monitor, [master.id], work());
-    // As a busy disk leaves it, whose last fsync was not over yet.
-    const [engine, folder, path] = [
-      await fixture.engine(),
-      '/data/appendonlydir',
-      'appendonly.aof.1.incr.aof',
-    ];
-    const file = await readPlainFile(engine, containerOf(master).id, `${folder}/${path}`);
-    if (!file) throw new Error('no append-only file');
-    const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
-    // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
-    await sleep(1000);
-    await putFiles(engine, containerOf(master).id, folder, [{ ...file, path, content }]);
-    const remarks = await startNodes(fixture.monitor, [master.id], work());
-    expect(remarks.map(({ what }) => render(what))).toEqual([
-      // The file was changed after the kill, which ends what we noted then.
-      expect.stringContaining('is in the backup'),
-      expect.stringContaining('lost data that its replicas still have'),
-    ]);
-    await keepsAll(t);
-  });
+  test.each(['yes', 'no'])(
+    'a master that was killed before it wrote its last changes to disk does not come back without them (replicas with appendonly %s)',
+    async (appendonly) => {
+      const t = await create('replication', image);
+      const master = headOf(t);
+      for (const replica of replicasOf(t))
+        await fixture.run(replica, 'CONFIG', 'SET', 'appendonly', appendonly);
+      await put(master, 100);
+      expect(await fixture.run(master, 'WAIT', '2', '10000')).toBe(2);
+      await killNodes(fixture.monitor, [master.id], work());
+      // As a busy disk leaves it, whose last fsync was not over yet.
+      const [engine, folder, path] = [
+        await fixture.engine(),
+        '/data/appendonlydir',
+        'appendonly.aof.1.incr.aof',
+      ];
+      const file = await readPlainFile(engine, containerOf(master).id, `${folder}/${path}`);
+      if (!file) throw new Error('no append-only file');
+      const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
+      // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
+      await sleep(1000);
+      await putFiles(engine, containerOf(master).id, folder, [{ ...file, path, content }]);
+      const remarks = await startNodes(fixture.monitor, [master.id], work());
+      expect(remarks.map(({ what }) => render(what))).toEqual([
+        // The file was changed after the kill, which ends what we noted then.
+        expect.stringContaining('is in the backup'),
+        expect.stringContaining('lost data that its replicas still have'),
+      ]);
+      await keepsAll(t);
+    },
+  );
 
   test('an empty master is not started while those who have its data are paused', async () => {
     const t = await create('replication', image, { persistence: 'none' });

@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { Failure } from '../../../src/domain/model/failure';
 import { sentinelViews } from '../../../src/domain/model/health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
+import { text } from '../../../src/domain/model/text';
 import { containerOf, observedRole, sentinelsMaster } from '../../../src/domain/model/topology';
 import { waitReady } from '../../../src/operations/lifecycle/bring-up';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
@@ -168,16 +169,18 @@ async function replacedByHand(project: UserProject, fill: string[]): Promise<num
   return port;
 }
 
-test('a hand-made master says that it has lost writes exactly if it accepted some before its demotion', {
+test('a hand-made master that was replaced accepts no write when it starts, and keeps its networks', {
   tags: ['docker'],
 }, async () => {
   const project = await UserProject.create();
   const port = await replacedByHand(project, ['SET', 'k', 'v']);
   const counter = count(() => port);
-  const remarks = await startNodes(project.monitor, [project.node('a').id], work());
-  expect(await project.cli('a', 'ROLE')).toMatch(/^slave/);
-  const said = remarks.map(({ what }) => render(what)).join();
-  expect(said.includes('are lost')).toBe((await counter.stop()) > 0);
+  await startNodes(project.monitor, [project.node('a').id], work());
+  await project.says('a', 'INFO replication', /link_status:up/);
+  expect(await counter.stop()).toBe(0);
+  const redis = new Redis(port, '127.0.0.1');
+  onTestFinished(() => redis.disconnect());
+  expect(await redis.get('k')).toBe('v');
 });
 
 test('a hand-made master that takes a while to load accepts no write', { tags: ['docker'] }, async () => {

@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
 import { isEmptySnapshot } from '../../../src/domain/model/rdb/snapshot-fields';
-import {
-  bytesInStream,
-  hasLastCommands,
-  snapshotPosition,
-} from '../../../src/domain/topologies/copies/file-contents';
+import { hasLastCommands, snapshotPosition } from '../../../src/domain/topologies/copies/file-contents';
 
 const HISTORY = 'a'.repeat(40);
 
@@ -64,18 +60,4 @@ test('the end of a file tells nothing if it occurs twice, in either file', () =>
   expect(hasLastCommands(end + end, end)).toBe(false);
   expect(hasLastCommands(end, end + commands(1, 2) + end)).toBe(false);
   expect(hasLastCommands(end, '')).toBe(false);
-});
-
-const SELECT = '*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n';
-const INCR = commands(10, 11);
-
-test.each([
-  ['whole commands', INCR + INCR, 2 * INCR.length],
-  ['a first SELECT', SELECT + INCR, INCR.length],
-  ['a later SELECT', INCR + SELECT + INCR, 2 * INCR.length + SELECT.length],
-  ['timestamps', `#TS:1\r\n${SELECT}${INCR}#TS:2\r\n${INCR}`, 2 * INCR.length],
-  ['a command that is cut off', INCR + INCR.slice(0, -1), INCR.length],
-  ['the middle of a command', INCR.slice(4) + INCR, 0],
-])('what %s in an append-only file proves of the replication stream', (_, file, bytes) => {
-  expect(bytesInStream(file)).toBe(bytes);
 });

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { endOf } from '../../../src/domain/topologies/copies/copy';
 import {
-  appendedSince,
   boundsByRecord,
   isSameStop,
   markOf,
@@ -83,16 +82,7 @@ test.each([
   expect(isSameStop(markOf({ ...noted(), startedAt: 'then' }), { startedAt, files }, isNew)).toBe(isAbout);
 });
 
-test('the file of a killed master reaches as far as the commands that it got after its last reply', () => {
-  const appended = '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n';
-  const note = noted({ isKilled: true, parts: file(221), appended }, { repl_backlog_active: '1' });
-  expect(note).toMatchObject({ reaches: [{ ...POSITION, offset: 521 }], endsAt: [], killedAt: POSITION });
-});
-
-test.each([
-  ['has grown', file(221), 21],
-  ['was rewritten meanwhile', file(221, 9, 9), 0],
-  ['is being rewritten by now', [...file(200), { path: 'next', bytes: 21, changedAt: 9 }], 0],
-])('what was appended to a file that %s', (_, parts, bytes) => {
-  expect(appendedSince(new Map(Object.entries({ ...INFO, server_time_usec: '5000' })), parts)).toBe(bytes);
+test('what a file has gained since the last reply proves no further offset, as a script may have written only to the file', () => {
+  const note = noted({ isKilled: true, parts: file(221) }, { repl_backlog_active: '1' });
+  expect(note).toMatchObject({ reaches: [POSITION], endsAt: [], killedAt: POSITION });
 });

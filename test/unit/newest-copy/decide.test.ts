@@ -59,7 +59,8 @@ function outcomeIf(found: string[], kind: Action['kind'], node: string, ...membe
 test('a node that runs but does not respond may have the only copy of the data', () => {
   expect(outcome('restart', 'm', master(silent), replica(wiped))).toEqual(['dropped m']);
   expect(outcome('restart', 'm', master(silent), replica({ copy: copy('blank') }))).toEqual(['dropped m']);
-  expect(outcome('restart', 'm', master(silent), replica())).toEqual([]);
+  expect(outcome('restart', 'm', master(silent), replica())).toEqual(['dropped m']);
+  expect(outcome('restart', 'r', master(), replica(silent))).toEqual([]);
 });
 
 test('a node without keys has nothing to lose', () => {

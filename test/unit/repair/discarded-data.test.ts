@@ -19,14 +19,6 @@ function costOf(repair: Repair, ...nodes: NodeSnapshot[]): string[] {
   return planned.givesUp.map((sentence) => render(sentence));
 }
 
-test.each([
-  [0, ['Any data on n2 is discarded, because its master n0 has no keys']],
-  [5, []],
-])('a replica that cannot be asked gets a warning only if its master is empty (%i keys)', (keys, cost) => {
-  const repair: Repair = { kind: 'joinNetwork', nodes: [silent.id], network: 'other' };
-  expect(costOf(repair, observed(0, having(keys, master(100))), silent)).toEqual(cost);
-});
-
 test('a silent replica does not prevent the repair of the others', () => {
   const [top, other] = [observed(0, master(100)), observed(1, replica(0))];
   const repair: Repair = { kind: 'repoint', replicas: [other.id, silent.id], master: top.id };

@@ -3,14 +3,7 @@ import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { isReadOnly } from '../../model/sources';
 import { type Text, text } from '../../model/text';
-import {
-  dataNodes,
-  keysOf,
-  observedRole,
-  rootMaster,
-  sentinelsMaster,
-  topologyStructure,
-} from '../../model/topology';
+import { dataNodes, keysOf, observedRole, rootMaster, sentinelsMaster } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import {
   backupNotice,
@@ -86,13 +79,7 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
       ...step,
       unless: (now) => step.unless?.(now) ?? refusalOf(unforeseen(step, now))?.why,
     })),
-    givesUp: [
-      ...plan.givesUp,
-      ...losses,
-      ...losing.map(lossOf),
-      ...unknownLosses(plan.repair, snapshot),
-      ...backupNotice(names),
-    ],
+    givesUp: [...plan.givesUp, ...losses, ...losing.map(lossOf), ...backupNotice(names)],
     discards: [...new Set([...losing, ...deposed])].map(({ node }) => node.id),
     ...(losses.length > 0 && { losses }),
   };
@@ -172,19 +159,6 @@ const lossOf = ({ node, master }: Link): Text =>
     master.name,
     formatCount(keysOf(master)),
   );
-
-/** A node that is cut off from its network is not asked, so nobody knows whether it has keys. */
-function unknownLosses(repair: Repair, snapshot: TopologySnapshot): Text[] {
-  if (repair.kind !== 'joinNetwork') return [];
-  return topologyStructure(snapshot).shards.flatMap(({ master, replicas }) => {
-    if (!master || keysOf(master) > 0) return [];
-    return replicas
-      .filter(({ id, answer }) => repair.nodes.includes(id) && answer.kind !== 'data')
-      .map(({ name }) =>
-        text('Any data on {0} is discarded, because its master {1} has no keys', name, master.name),
-      );
-  });
-}
 
 function refusalOf(links: readonly Link[]): NoRepair | undefined {
   for (const { node, master } of links) {

@@ -31,30 +31,3 @@ export function hasLastCommands(file: string, other: string): boolean {
     commands.includes(end) && commands.indexOf(end) === commands.lastIndexOf(end);
   return end !== '' && hasOnce(own) && hasOnce(its);
 }
-
-/**
- * How many bytes some commands at the end of an append-only file have taken in the replication stream, at least. A master
- * sends the same commands in the same order and encoding (server.c, `propagateNow`), with pings and messages in between.
- * Only a first SELECT and the timestamps may be the file's own, and the last command may be cut off.
- * @param commands as Latin-1
- */
-export function bytesInStream(commands: string): number {
-  let at = 0;
-  const numberAfter = (sign: RegExp): number => {
-    sign.lastIndex = at;
-    const found = sign.exec(commands);
-    if (found) at = sign.lastIndex;
-    return Number(found?.[1]);
-  };
-  for (let bytes = 0, isFirst = true; ; isFirst = false) {
-    numberAfter(/#TS:(\d+)\r\n/y);
-    const begin = at;
-    let words = numberAfter(/\*(\d+)\r\n/y);
-    for (; words > 0 && at <= commands.length; words--) {
-      const length = numberAfter(/\$(\d+)\r\n/y);
-      at += length + 2;
-    }
-    if (words !== 0 || !(at <= commands.length)) return bytes;
-    if (!(isFirst && commands.startsWith('*2\r\n$6\r\nSELECT', begin))) bytes += at - begin;
-  }
-}

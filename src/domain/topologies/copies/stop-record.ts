@@ -4,7 +4,6 @@
  */
 
 import { type Bounds, endOf, type Implication, implicationsOf, NO_BOUNDS, type Position } from './copy';
-import { bytesInStream } from './file-contents';
 import { appendsNow, copyInMemory, withLoaded } from './running-copy';
 
 /** A snapshot, or a part of an append-only file. */
@@ -95,8 +94,6 @@ export interface Stopped {
   readonly parts: readonly FilePart[];
   readonly isKilled: boolean;
   readonly earlier: StopRecord | undefined;
-  /** The last {@link appendedSince} bytes of that file, as Latin-1, if they were read. */
-  readonly appended?: string | undefined;
 }
 
 /** By how many bytes an append-only file is larger than a reply to INFO said. Negative if it lacks some. */
@@ -107,22 +104,11 @@ function growthSince(info: Stopped['info'], parts: readonly FilePart[]): number 
   return parts.reduce((sum, part) => sum + part.bytes, 0) - expected;
 }
 
-/** How many bytes a master has appended to its file after a reply to INFO; 0 if a rewrite may have come between. */
-export function appendedSince(info: Stopped['info'], parts: readonly FilePart[]): number {
-  const [base, last, ...more] = parts;
-  const growth = growthSince(info, parts);
-  const isSameFile =
-    base && base.changedAt < Number(info.get('server_time_usec')) / 1000 && more.length === 0;
-  const isAppended = info.get('role') === 'master' && appendsNow(info) && isSameFile;
-  return isAppended && last && growth > 0 && growth <= last.bytes ? growth : 0;
-}
-
 export function recordOfStop({
   info,
   parts,
   isKilled,
   earlier,
-  appended = '',
 }: Stopped): Omit<StopRecord, 'node' | 'container' | keyof StopMark> {
   const inMemory = copyInMemory(info);
   const [position] = inMemory.endsAt;
@@ -141,12 +127,7 @@ export function recordOfStop({
   const earlierStreams = copy.reaches.filter(
     ({ replicationId }) => replicationId !== position?.replicationId,
   );
-  // Clients go on writing until a kill, and the replicas get those writes too. Without a backlog, the offset does not count them.
-  const further = info.get('repl_backlog_active') === '1' ? bytesInStream(appended) : 0;
-  const reaches = [
-    ...(position ? [{ ...position, offset: position.offset + further }] : []),
-    ...earlierStreams,
-  ];
+  const reaches = [...(position ? [position] : []), ...earlierStreams];
   return {
     reaches: hasAll ? reaches.slice(0, REMEMBERED) : [],
     endsAt: isExact && !copy.isWritableReplica ? copy.endsAt.slice(0, REMEMBERED) : [],

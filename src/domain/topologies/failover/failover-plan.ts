@@ -163,6 +163,9 @@ export const RELEASE: RedisCommand = ['CLIENT', 'UNPAUSE'];
 
 export const PROMOTE: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
 
+/** Nothing can listen on port 0, so a replica of this address keeps its data. */
+export const FOLLOW_NOBODY: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
+
 export const REWRITE: RedisCommand = ['CONFIG', 'REWRITE'];
 
 /** Normal clients only. Replicas, subscribers and the connection that sends this stay. */

@@ -59,7 +59,9 @@ export class CopyOrder {
   /** Whether `a` rather than `b` should go on, by proof or else by hints. It does not follow that `a` covers `b`. */
   isAhead(a: Member, b: Member): boolean {
     if (this.descends(b, a)) return false;
-    return (this.descends(a, b) || this.#seemsLater(a, b)) && this.#equality(a, b) === false;
+    // Hints that contradict each other choose no copy.
+    const isLater = this.descends(a, b) || (this.#seemsLater(a, b) && !this.#seemsLater(b, a));
+    return isLater && this.#equality(a, b) === false;
   }
 
   /** A hint: whether `a` has every key of `b`. Its further keys were either written there, or deleted in `b`. */
@@ -80,16 +82,16 @@ export class CopyOrder {
     const wasMasterLater = isServing(a) || (a.masterUntil ?? 0) > (b.masterUntil ?? 0);
     // Commands say more than file times: `redis-check-aof --fix` leaves a shorter file with a later time.
     if (wasMasterLater)
-      return changedLater(a, b) && (isTimeOfWrite(a) || this.hasKeysOf(a, b)) && !this.#hasMoreCommands(b, a);
+      return changedLater(a, b) && (isTimeOfWrite(a) || this.hasKeysOf(a, b)) && !this.#goesFurther(b, a);
     if (b.masterUntil === undefined || b.copy.kind === 'stale') return changedLater(a, b) && isTimeOfWrite(a);
     // `b` was the last master, so its file normally wins.
-    if (a.copy.hints?.isAppendOnly) return this.#hasMoreCommands(a, b);
-    return wasLinkedAtKill(a, b) && this.hasKeysOf(a, b);
+    return this.#goesFurther(a, b);
   }
 
-  /** A hint: whether the append-only file of a replica goes on where that of its killed master ends. */
-  #hasMoreCommands(replica: Member, master: Member): boolean {
-    if (!replica.copy.hints?.isAppendOnly || !wasLinkedAtKill(replica, master)) return false;
+  /** A hint: whether a replica's data goes on where the append-only file of its killed master ends. */
+  #goesFurther(replica: Member, master: Member): boolean {
+    if (!wasLinkedAtKill(replica, master)) return false;
+    if (!replica.copy.hints?.isAppendOnly) return this.hasKeysOf(replica, master);
     return this.#compare('commands', replica, master) === true && !this.#compare('commands', master, replica);
   }
 

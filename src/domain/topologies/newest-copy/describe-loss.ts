@@ -1,8 +1,20 @@
 import { type Text, text } from '../../model/text';
 import type { Loss } from './decision';
 
-/** What a start or restart would lose, and how to avoid that. @param nameOf gives the name for a node's id */
-export function describeLoss(loss: Loss, nameOf: (id: string) => string): { what: Text; next: Text } {
+/** For a node that is paused or cut off, and has more than its master. */
+export const stopMasterFirst = (node: string, master: string): Text =>
+  text('Stop {1} first, then bring {0} back, and start {1} last.', node, master);
+
+/**
+ * What a start or restart would lose, and how to avoid that.
+ * @param nameOf gives the name for a node's id
+ * @param isAbsent whether the node that has the writes is paused or cut off, rather than stopped
+ */
+export function describeLoss(
+  loss: Loss,
+  nameOf: (id: string) => string,
+  isAbsent = false,
+): { what: Text; next: Text } {
   const node = nameOf(loss.node);
   if (loss.kind === 'dropped')
     return {
@@ -10,6 +22,11 @@ export function describeLoss(loss: Loss, nameOf: (id: string) => string): { what
       next: text('Start the other nodes and wait until they are in sync.'),
     };
   const other = nameOf(loss.other);
+  if (loss.kind === 'overwritten' && isAbsent)
+    return {
+      what: text('{0} would copy {1}, whose older data would replace its own.', node, other),
+      next: stopMasterFirst(node, other),
+    };
   if (loss.kind === 'overwritten')
     return {
       what: text('{0} would start as a replica of {1}, whose older data would replace its own.', node, other),
@@ -22,7 +39,7 @@ export function describeLoss(loss: Loss, nameOf: (id: string) => string): { what
   return {
     what: text('{0} was not started, because its replicas would then lose their data', other),
     next:
-      loss.kind === 'leftOut'
+      loss.kind === 'leftOut' && !isAbsent
         ? text('Start it together with {0}, which has newer data.', node)
         : text('Unpause {0} first.', node),
   };

@@ -38,9 +38,10 @@ function drop(dropped: readonly Member[], kept: readonly Member[], order: CopyOr
   // Running nodes are cheaper to compare than files.
   const copies = [...running, ...kept.filter(({ state }) => state === 'stopped')];
   for (const one of dropped.filter(mayHaveData)) {
-    // A frozen node can be neither compared nor backed up, and must still be stoppable beside a working one.
+    // A frozen node can be neither compared nor backed up, and must still be stoppable beside a working master.
     if (one.state === 'silent') {
-      if (!running.some(mayHaveData)) losses.push({ kind: 'dropped', node: one.id });
+      if (!running.some((other) => isServing(other) && mayHaveData(other)))
+        losses.push({ kind: 'dropped', node: one.id });
       continue;
     }
     const heir =

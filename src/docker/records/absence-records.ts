@@ -1,0 +1,77 @@
+/**
+ * Keeps what a later process needs to bring back a container that we have paused or isolated, in the labels of empty volumes.
+ * They go by the container, because the id of a discovered node can change while it is away.
+ */
+
+import * as z from 'zod/mini';
+import type { TopologySnapshot } from '../../domain/model/snapshot';
+import { parseJson } from '../../domain/model/util/json';
+import { listAllContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { LABEL, writeTopologyLabels } from '../labels';
+import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+
+const freeze = z.object({
+  kind: z.literal('freeze'),
+  container: z.string(),
+  /** The id of an exec that was frozen with the server. Once it has ended, somebody else has unpaused the container. */
+  exec: z.string(),
+  /** The id of the server's client that paused its writes. */
+  client: z.string(),
+  /** Its reply to INFO ALL, after which it applied no write. */
+  info: z.record(z.string(), z.string()),
+});
+
+const isolation = z.object({
+  kind: z.literal('isolation'),
+  container: z.string(),
+  /** The networks that it was taken from. */
+  networks: z.array(
+    z.object({ name: z.string(), address: z.optional(z.string()), aliases: z.array(z.string()) }),
+  ),
+});
+
+/** Anyone can write labels. */
+const absence = z.union([freeze, isolation]);
+
+export type Freeze = z.infer<typeof freeze>;
+
+export type Absence = z.infer<typeof absence>;
+
+const volumeOf = ({ kind, container }: Absence): string =>
+  `redis-topology-lab-${kind}-${container.slice(0, 16)}`;
+
+/** Replaces an earlier record of that kind about the container. @throws Failure */
+export async function writeAbsence(
+  engine: Engine,
+  { id: topology, name, file, origin }: TopologySnapshot,
+  record: Absence,
+): Promise<void> {
+  await removeAbsence(engine, record);
+  const labels = {
+    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    [LABEL.takeDown]: JSON.stringify(record),
+  };
+  await createVolume(engine, { name: volumeOf(record), labels });
+}
+
+/** @throws Failure */
+export const removeAbsence = (engine: Engine, record: Absence): Promise<void> =>
+  removeVolume(engine, volumeOf(record));
+
+/** @throws Failure */
+export async function readAbsences(engine: Engine): Promise<Absence[]> {
+  const volumes = await listTakeDownVolumes(engine);
+  return volumes.flatMap(({ labels }) => absence.safeParse(parseJson(labels[LABEL.takeDown])).data ?? []);
+}
+
+/** Removes the records of containers that are gone, and of pauses that are over. @throws Failure */
+export async function forgetEndedAbsences(engine: Engine): Promise<void> {
+  const records = await readAbsences(engine);
+  const rows = records.length > 0 ? await listAllContainers(engine) : [];
+  for (const record of records) {
+    const state = rows.find(({ facts }) => facts.id === record.container)?.facts.state;
+    if (state === undefined || (record.kind === 'freeze' && state !== 'paused'))
+      await removeAbsence(engine, record);
+  }
+}

@@ -17,7 +17,8 @@ import { buildExtension } from '../test/lab/extension-package';
 import { ensureImages, LAB_IMAGES } from '../test/lab/images';
 import { live } from '../test/lab/lifetime';
 import { withAnyLock } from '../test/lab/lock';
-import { cacheDir, resultsDir } from '../test/lab/paths';
+import { cacheDir, projectDir, resultsDir } from '../test/lab/paths';
+import { run as runProgram } from '../test/lab/run';
 import { type Say, timedSay } from '../test/lab/say';
 import { requireRoot } from '../test/lab/unavailable';
 import { runChanges } from '../test/search/change-round';
@@ -228,6 +229,10 @@ live(async (atEnd, ending) => {
     await ensureImages(options.faults ? LAB_IMAGES : options.images, say);
     const takesOtherBuilds = options.faults || options.states || options.sequences;
     if (!(takesOtherBuilds && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
+    if (options.busy && !process.env.LAB_COMMAND_LINE) {
+      say('building the npm package, for its test library');
+      await runProgram(process.execPath, ['scripts/build-npm.mjs'], { timeoutMs: 120_000, cwd: projectDir });
+    }
     const sockets = (await ownEngines?.()) ?? [];
     const faultRounds = new FaultRounds();
     if (options.faults) {

@@ -1,12 +1,11 @@
 // @module-tag linux
 import { expect, test } from 'vitest';
 import { ensureImages } from '../../lab/images';
-import { planBusySequence } from '../../search/sequences/busy/plan-busy-sequence';
 import { planSequence } from '../../search/sequences/plan-sequence';
 import { Programs } from '../../search/sequences/programs';
 import { faultsOf } from '../../search/sequences/result';
 import { runSequence } from '../../search/sequences/run-sequence';
-import { describeSetup, describeStep } from '../../search/sequences/sequence';
+import { describeSetup, describeStep, type Sequence } from '../../search/sequences/sequence';
 
 /** Seeds of `npm run search -- --sequences` that fail on 1.6.0, with what they stand for. */
 const SEEDS = [
@@ -66,9 +65,25 @@ for (const { title, seed, setup, steps } of SEEDS)
   });
 
 test('a promoted master whose container was created again stays master, although its command makes it a replica', async () => {
-  const sequence = planBusySequence(165);
-  expect(sequence.setup.origin).toBe('hand-made');
-  expect(sequence.steps.map(describeStep).join('; ')).toContain('kill 0; 3000 ms; docker rm 1; start 0');
+  const sequence: Sequence = {
+    seed: 0,
+    setup: {
+      ...{ shape: 'sentinel', origin: 'hand-made', image: 'valkey/valkey:9.1' },
+      ...{ persistence: ['aof', 'aof'], workload: 'everything' },
+    },
+    steps: [
+      { by: 'time', ms: 500 },
+      { by: 'docker', command: 'pause', nodes: [0] },
+      { by: 'election' },
+      { by: 'docker', command: 'unpause', nodes: [0] },
+      { by: 'us', command: 'kill', nodes: [0] },
+      { by: 'time', ms: 3000 },
+      { by: 'docker', command: 'rm', nodes: [1] },
+      { by: 'us', command: 'start', nodes: [0] },
+      { by: 'election' },
+      { by: 'us', command: 'start', nodes: [], waits: true },
+    ],
+  };
   await ensureImages([sequence.setup.image], () => {});
   const { findings, course } = await runSequence(sequence, new Programs());
   expect(faultsOf(findings, sequence), course.join('\n')).toEqual([]);

@@ -1,21 +1,28 @@
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { dirname, join, resolve } from 'node:path';
+import type { startTopology, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
 import { cacheDir, projectDir } from '../../lab/paths';
 import { run, tryRun } from '../../lab/run';
 
 /** A command that takes longer cancels itself. ms */
-const TIMEOUT_MS = 75_000;
+export const TIMEOUT_MS = 75_000;
 
 /** It then has so long to clean up. ms */
 const CLEANED_UP_MS = 120_000;
 
+/** The exit code after Ctrl+C. */
+const INTERRUPTED = 130;
+
 export interface Ended {
-  /** Undefined if the command succeeded. */
+  /** Undefined if the command succeeded or was canceled. */
   readonly refusal: string | undefined;
+  readonly isCanceled: boolean;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** The command line and `docker`, on one engine. `LAB_COMMAND_LINE` names another build, such as a release. */
+/** The command line, the test library and `docker`, on one engine. `LAB_COMMAND_LINE` names another build, such as a release. */
 export class Programs {
   readonly #env: NodeJS.ProcessEnv;
 
@@ -39,24 +46,55 @@ export class Programs {
     return stdout + stderr;
   }
 
-  /** @throws Error if the command crashes or hangs */
-  async lab(...args: string[]): Promise<Ended> {
+  /** The library is that of the npm package, beside its command line. */
+  startTopology(options: TopologyOptions): Promise<TestTopology> {
+    const program = process.env.LAB_COMMAND_LINE;
+    const file = resolve(program ? dirname(program) : join(projectDir, 'dist-npm'), 'library.js');
+    const library: { startTopology: typeof startTopology } = createRequire(file)(file);
+    const engine = this.#env.DOCKER_HOST;
+    return library.startTopology<unknown, unknown, unknown>({ ...options, ...(engine && { engine }) });
+  }
+
+  /**
+   * @param cancel presses Ctrl+C
+   * @throws Error if the command crashes or hangs
+   */
+  async lab(args: readonly string[], cancel?: AbortSignal): Promise<Ended> {
+    const { end, stdout, stderr } = await this.#spawn(args, cancel);
+    const hasCrashed = /^\s+at .*:\d+:\d+\)?$/m.test(stderr);
+    if (!hasCrashed && cancel?.aborted && (end === INTERRUPTED || end === 'SIGINT'))
+      return { refusal: undefined, isCanceled: true, stdout, stderr };
+    if ((end !== 0 && end !== 1) || !stdout || hasCrashed)
+      throw new Error(`${args.join(' ')} ended with ${end}: ${stdout}${stderr}`);
+    if (end === 0) return { refusal: undefined, isCanceled: false, stdout, stderr };
+    const { error, summary } = JSON.parse(stdout) as {
+      error?: { what: string; why?: string };
+      summary?: string;
+    };
+    const refusal = error ? [error.what, error.why].filter(Boolean).join(': ') : (summary ?? stdout);
+    return { refusal, isCanceled: false, stdout, stderr };
+  }
+
+  /** @returns as `end`, the exit code or the signal */
+  #spawn(
+    args: readonly string[],
+    cancel: AbortSignal | undefined,
+  ): Promise<{ end: number | string | undefined; stdout: string; stderr: string }> {
     const program = process.env.LAB_COMMAND_LINE ?? join(projectDir, 'dist', 'command-line.js');
-    const { code, stdout, stderr, trouble } = await tryRun(
-      process.execPath,
-      [program, '--json', '--timeout', `${TIMEOUT_MS / 1000}s`, ...args],
-      { timeoutMs: TIMEOUT_MS + CLEANED_UP_MS, env: this.#env },
-    );
-    if ((code !== 0 && code !== 1) || !stdout || /^\s+at .*:\d+:\d+\)?$/m.test(stderr))
-      throw new Error(`${args.join(' ')} ended with ${code ?? trouble}: ${stdout}${stderr}`);
-    if (code === 0) return { refusal: undefined, stdout, stderr };
-    const { error } = JSON.parse(stdout) as { error?: { what: string; why?: string } };
-    return { refusal: error ? [error.what, error.why].filter(Boolean).join(': ') : stdout, stdout, stderr };
+    return new Promise((settle) => {
+      const child = execFile(
+        process.execPath,
+        [program, '--json', '--timeout', `${TIMEOUT_MS / 1000}s`, ...args],
+        { timeout: TIMEOUT_MS + CLEANED_UP_MS, killSignal: 'SIGKILL', env: this.#env },
+        (error, stdout, stderr) => settle({ end: error ? (error.code ?? error.signal) : 0, stdout, stderr }),
+      );
+      cancel?.addEventListener('abort', () => child.kill('SIGINT'));
+    });
   }
 
   /** For commands that a sequence does not test. @throws Error unless it succeeds */
   async succeed<Result>(...args: string[]): Promise<Result> {
-    const { refusal, stdout } = await this.lab(...args);
+    const { refusal, stdout } = await this.lab(args);
     if (refusal) throw new Error(`${args.join(' ')}: ${refusal}`);
     return JSON.parse(stdout);
   }

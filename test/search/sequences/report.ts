@@ -7,6 +7,8 @@ import { describeSetup, describeStep } from './sequence';
 /** From the mildest to the worst. */
 const LOSSES: readonly FindingKind[] = ['excusedLoss', 'backedUpLoss', 'silentLoss'];
 
+const UNEXCUSED: readonly FindingKind[] = ['outdatedMaster', 'backedUpLoss', 'silentLoss'];
+
 const has = ({ findings }: SequenceResult, kind: FindingKind): boolean =>
   findings.some((one) => one.kind === kind);
 
@@ -39,12 +41,17 @@ export function countFindings(builds: readonly (readonly SequenceResult[])[]): s
     row('All', () => 1),
     ...kinds.map((kind) => row(FINDINGS[kind], (one) => has(one, kind))),
   ];
-  const totals = [row('Refusals', (one) => of('refusal', one).length), row('Backups', (one) => one.backups)];
+  const losses = ({ findings }: SequenceResult) => findings.filter(({ kind }) => UNEXCUSED.includes(kind));
+  const totals = [
+    row('Losses without an excuse', (one) => losses(one).length),
+    row('Refusals', (one) => of('refusal', one).length),
+    row('Backups', (one) => one.backups),
+  ];
   if (builds.flat().some(({ writes }) => writes))
     totals.push(
       row('Acknowledged writes', ({ writes = 0 }) => writes),
       ...kinds
-        .filter((kind) => kind.endsWith('Loss'))
+        .filter((kind) => LOSSES.includes(kind) || UNEXCUSED.includes(kind))
         .map((kind) =>
           row(`  ${FINDINGS[kind]}`, (one) => sum(of(kind, one).map(({ writes = 0 }) => writes))),
         ),

@@ -4,9 +4,9 @@ import type { Sequence } from './sequence';
 export const FINDINGS = {
   silentLoss: 'Lost silently',
   backedUpLoss: 'Lost, but in a backup',
-  announcedLoss: 'Lost in an announced gap',
   excusedLoss: 'Lost, excused',
   outdatedMaster: 'Outdated master',
+  blockedWrites: 'Writes blocked',
   refusal: 'Refusal',
   needlessHold: 'Needless hold',
   leftoverHold: 'Hold left over',
@@ -33,7 +33,7 @@ export interface SequenceResult {
   /** The command that repeats it. */
   readonly again: string;
   /** How each step ended. */
-  readonly outcomes: readonly ('done' | 'refused' | 'skipped')[];
+  readonly outcomes: readonly ('done' | 'refused' | 'canceled' | 'skipped')[];
   readonly findings: readonly Finding[];
   readonly backups: number;
   /** How many writes were checked, in a busy sequence. */
@@ -42,7 +42,7 @@ export interface SequenceResult {
 }
 
 /** These can be right, so only a comparison with another build judges them. */
-const TOLERATED: readonly FindingKind[] = ['announcedLoss', 'excusedLoss', 'refusal', 'notWhole'];
+const TOLERATED: readonly FindingKind[] = ['excusedLoss', 'refusal', 'notWhole'];
 
 /** Without a log, or if Docker has ended a node, the manual promises a backup where nothing proves it needless. */
 const mayLackProof = ({ setup, steps }: Sequence): boolean =>

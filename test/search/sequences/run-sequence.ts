@@ -1,14 +1,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../lab/say';
 import { Account } from './account';
-import { takeBackups } from './backups';
+import { savedName, takeBackups } from './backups';
 import { Clients } from './busy/clients';
 import { Ledger } from './busy/ledger';
+import { cancelAtDeletion, hangingWrite, refusedWrite } from './busy/probes';
 import { Connections } from './connections';
 import { holdElection, raceElection, withFreshVotes } from './election';
-import type { Programs } from './programs';
+import { isInLibrary } from './library';
+import type { Ended, Programs } from './programs';
 import { describeFinding, type Finding, type SequenceResult } from './result';
-import { describeSetup, describeStep, optionsOf, type Sequence, type Step, type Work } from './sequence';
+import {
+  describeSetup,
+  describeStep,
+  type OurStep,
+  optionsOf,
+  type Sequence,
+  type Step,
+  type Work,
+} from './sequence';
 import { CLUSTER_DOWN, Shard, type View } from './shard';
 import { Topology } from './topology';
 import { afterCommands, commandsOf } from './writes';
@@ -45,12 +55,15 @@ function describeView({ running, paused, serving, unsettled }: View): string {
 
 function isPossible(step: Command, node: number, { running, paused, serving }: View): boolean {
   if (step.command === 'unpause') return paused.includes(node);
+  if (step.command === 'drain') return node === serving?.node;
   const runs = running.find((one) => one.node === node);
   if (step.command === 'start') return !runs && !paused.includes(node);
   // To confirm the promotion of a replica that is held back would be to accept a loss.
   if (step.by === 'us' && step.confirms && runs?.isHeld) return false;
   return runs !== undefined && (step.command !== 'failover' || node !== serving?.node);
 }
+
+const isRestore = (step: Step): boolean => step.by === 'us' && step.command === 'restore';
 
 class SequenceRun {
   readonly #connections = new Connections();
@@ -66,6 +79,9 @@ class SequenceRun {
   #said = '';
   /** When the last command ended, in ms since 1970. */
   #commandedAt = 0;
+  #clients: Clients | undefined;
+  /** The name of the last backup that a step has made. */
+  #saved: string | undefined;
 
   constructor(
     private readonly sequence: Sequence,
@@ -85,7 +101,12 @@ class SequenceRun {
     let [backups, logs] = [0, ''];
     try {
       await this.#takeSteps();
-      const taken = await takeBackups(topology, this.programs, this.#connections);
+      const taken = await takeBackups(
+        topology,
+        this.programs,
+        this.#connections,
+        this.#ledger?.hasLosses ?? true,
+      );
       backups = taken.length;
       this.#findings.push(...(this.#ledger ?? this.#account).close(taken, this.#said));
     } catch (error) {
@@ -115,13 +136,13 @@ class SequenceRun {
     await this.#shard.list();
     let view = await this.#shard.look();
     if (view.unsettled || !view.serving) throw new Error(`it is not ready: ${describeView(view)}`);
-    const clients =
+    this.#clients =
       this.#ledger && new Clients(this.#topology, this.#ledger, (line) => this.#say(`    ${line}`));
     try {
       for (const [index, step] of this.sequence.steps.entries())
         view = await this.#takeAndLook(index, step, view);
     } finally {
-      await clients?.stop();
+      await this.#clients?.stop();
     }
   }
 
@@ -131,13 +152,33 @@ class SequenceRun {
     const view = outcome === 'skipped' && !this.#ledger ? before : await this.#shard.look();
     this.#say(`    ${outcome}: ${describeView(view)}`);
     (this.#ledger ?? this.#account).observe(index, step, view);
+    const isLast = index === this.sequence.steps.length - 1;
+    if (this.#ledger && view.serving && !view.unsettled && (isLast || isRestore(step)))
+      await this.#probe(view.serving.node, refusedWrite);
     this.#outcomes.push(outcome);
     return view;
+  }
+
+  async #probe(node: number, complain: (port: number) => Promise<string | undefined>): Promise<void> {
+    const complaint = await complain(this.#topology.portOf(node));
+    const step = this.#outcomes.length;
+    if (complaint) this.#findings.push({ kind: 'blockedWrites', step, what: `node ${node}: ${complaint}` });
   }
 
   async #take(step: Step, view: View): Promise<Outcome> {
     if (step.by === 'client') return this.#work(step.work, view);
     if (step.by === 'time') return sleep(step.ms, 'done');
+    if (step.by === 'timeout') {
+      if (!view.serving) return 'skipped';
+      await this.#connections.send(
+        this.#topology.portOf(view.serving.node),
+        'CLIENT',
+        'KILL',
+        'TYPE',
+        'replica',
+      );
+      return 'done';
+    }
     const voting = { topology: this.#topology, shard: this.#shard, connections: this.#connections };
     if (step.by === 'election') {
       const failure = await holdElection(view, voting);
@@ -146,7 +187,9 @@ class SequenceRun {
     }
     const nodes = step.nodes.filter((node) => isPossible(step, node, view));
     if (nodes.length === 0 && step.nodes.length > 0) return 'skipped';
-    const command = () => this.#command({ ...step, nodes });
+    if (isRestore(step) && !(this.#saved && view.serving)) return 'skipped';
+    const command = () => this.#command({ ...step, nodes }, view);
+    if (isRestore(step) && this.#clients) return this.#clients.duringRestore(command);
     const { shape, workload } = this.sequence.setup;
     if (workload && shape === 'cluster' && step.command === 'failover' && view.serving)
       return withFreshVotes(view, voting, command);
@@ -163,38 +206,67 @@ class SequenceRun {
   /** How long a command takes before it acts, which the load of the machine multiplies. ms */
   async #timePlanning(command: string, nodes: readonly number[]): Promise<number> {
     const began = Date.now();
-    const { refusal } = await this.programs.lab(
-      command,
-      this.#topology.argument,
-      ...this.#namesOf(nodes),
-      '--dry-run',
-    );
+    const { library, argument } = this.#topology;
+    const dryRun = [command, argument, ...this.#namesOf(nodes), '--dry-run'];
+    const refusal = library ? await library.look() : (await this.programs.lab(dryRun)).refusal;
     const ms = Date.now() - began;
     this.#say(`    a dry run took ${ms} ms${refusal ? `: ${refusal}` : ''}`);
     return ms;
   }
 
-  async #command(step: Command): Promise<Outcome> {
-    const [began, saidBefore] = [Date.now(), this.#said.length];
+  async #command(step: Command, view: View): Promise<Outcome> {
+    const began = Date.now();
     const names = this.#namesOf(step.nodes);
     let outcome: Outcome = 'done';
-    if (step.by === 'us') outcome = await this.#lab(step.command, ...names, ...optionsOf(step));
+    if (step.by === 'us') outcome = this.#note(await this.#callProduct(step, view));
     else if (step.command === 'rm') for (const node of step.nodes) await this.#topology.removeContainer(node);
     else {
       await this.programs.docker(step.command, ...names);
       if (step.command === 'kill') await this.programs.docker('wait', ...names);
     }
     this.#commandedAt = Date.now();
-    this.#ledger?.noteCommand({ began, ended: this.#commandedAt, said: this.#said.slice(saidBefore) });
+    this.#ledger?.noteCommand({ began, ended: this.#commandedAt, isDone: outcome === 'done' });
+    if (step.by === 'docker' && step.command === 'unpause')
+      for (const node of step.nodes) await this.#probe(node, hangingWrite);
+    if (step.command === 'drain') await this.#shard.followSlot();
     await this.#shard.list();
     return outcome;
   }
 
-  async #lab(command: string, ...args: string[]): Promise<Outcome> {
-    const { refusal, stdout, stderr } = await this.programs.lab(command, this.#topology.argument, ...args);
+  async #callProduct(step: OurStep, view: View): Promise<Ended> {
+    const { command, nodes, canceledAfter } = step;
+    const { library, argument, ports } = this.#topology;
+    if (library && isInLibrary(command)) {
+      // Its methods take one node each.
+      const all = [...ports.keys()].filter((node) => isPossible(step, node, view));
+      return library.run(command, this.#namesOf(nodes.length > 0 ? nodes : all), step);
+    }
+    const lab = (name: string, args: readonly string[], cancel?: AbortSignal) =>
+      this.programs.lab([name, argument, ...args, ...optionsOf(step)], cancel);
+    if (command === 'drain') return lab('reshard', ['--drain', ...this.#namesOf(nodes)]);
+    if (command === 'backup') {
+      const name = savedName(this.#topology, this.#outcomes.length);
+      const ended = await lab(command, [name]);
+      if (!ended.refusal) this.#saved = name;
+      return ended;
+    }
+    const args = command === 'restore' && this.#saved ? [this.#saved] : this.#namesOf(nodes);
+    if (canceledAfter === 'deletion' && view.serving)
+      return cancelAtDeletion(this.#topology.portOf(view.serving.node), (cancel) =>
+        lab(command, args, cancel),
+      );
+    return lab(
+      command,
+      args,
+      typeof canceledAfter === 'number' ? AbortSignal.timeout(canceledAfter) : undefined,
+    );
+  }
+
+  #note({ refusal, isCanceled, stdout, stderr }: Ended): Outcome {
     this.#said += stdout + stderr;
-    for (const line of [...stderr.split('\n').filter(Boolean), JSON.stringify(JSON.parse(stdout))])
+    for (const line of [...stderr.split('\n'), stdout && JSON.stringify(JSON.parse(stdout))].filter(Boolean))
       this.#say(`    > ${line}`);
+    if (isCanceled) return 'canceled';
     if (!refusal) return 'done';
     this.#findings.push({ kind: 'refusal', step: this.#outcomes.length, what: refusal });
     return 'refused';

@@ -10,6 +10,9 @@ const SETTLED_MS = 20_000;
 /** A sentinel would take 10 s or more to correct a role, and do nothing for 30 s after a stall of the machine. */
 const QUICK_SENTINEL = ['info-period', 400, 'publish-period', 500, 'tilt-trigger', 60_000] as const;
 
+/** That of the tag in all keys. */
+const SLOT = 3300;
+
 const BUSY = [
   ...['loading', 'async_loading', 'rdb_bgsave_in_progress'],
   ...['aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'],
@@ -46,15 +49,20 @@ const isLinked = (info: Info | undefined): boolean => info?.get('master_link_sta
 /** The node that a sentinel or another node of the cluster takes for the master, or -1. */
 export async function masterNamedBy(
   voter: number,
-  { setup, name, ports }: Topology,
+  { setup, name, dataPorts: ports }: Topology,
   connections: Connections,
 ): Promise<number> {
   if (setup.shape === 'sentinel') {
     const address = await connections.send(voter, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name);
     return ports.indexOf(Number((address as string[])[1]));
   }
-  const nodes = String(await connections.send(voter, 'CLUSTER', 'NODES'));
-  return ports.indexOf(Number(/:(\d+)@.* 0-\d+/.exec(nodes)?.[1]));
+  const nodes = String(await connections.send(voter, 'CLUSTER', 'NODES')).split('\n');
+  const hasSlot = (range: string): boolean => {
+    const [first, last = first] = range.split('-');
+    return Number(first) <= SLOT && SLOT <= Number(last);
+  };
+  const owner = nodes.find((line) => line.split(' ').slice(8).some(hasSlot));
+  return ports.indexOf(Number(/:(\d+)@/.exec(owner ?? '')?.[1]));
 }
 
 /** Looks at the servers of a sequence as an administrator would, without the product. */
@@ -62,6 +70,8 @@ export class Shard {
   #nodes: readonly number[] = [];
   #paused: readonly number[] = [];
   #voters: readonly number[] = [];
+  /** The master of another shard that has received the slot. */
+  #receiver: number | undefined;
 
   constructor(
     private readonly topology: Topology,
@@ -81,9 +91,19 @@ export class Shard {
     const lines = (await this.programs.docker('ps', '--format', '{{.Names}} {{.State}}')).split('\n');
     const is = (state: string, port: number): boolean =>
       lines.includes(`${topology.container(port)} ${state}`);
-    this.#nodes = topology.ports.flatMap((port, node) => (is('running', port) ? [node] : []));
+    const members = this.#receiver === undefined ? [...topology.ports.keys()] : [this.#receiver];
+    this.#nodes = members.filter((node) => is('running', topology.portOf(node)));
     this.#paused = topology.ports.flatMap((port, node) => (is('paused', port) ? [node] : []));
     this.#voters = topology.voters.filter((port) => is('running', port));
+  }
+
+  /** If a drain has moved the slot of the keys, only its new owner is looked at from now on. */
+  async followSlot(): Promise<void> {
+    const { topology, connections } = this;
+    const owners = await Promise.all(
+      this.#voters.map((voter) => masterNamedBy(voter, topology, connections)),
+    );
+    this.#receiver = owners.find((node) => node >= topology.ports.length);
   }
 
   /** Waits until the servers have done what they do by themselves. @returns what they have not finished in time */

@@ -1,6 +1,7 @@
 import { BLOCKS, nextPorts, SIZE } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';
 import { type Connections, waitFor } from './connections';
+import { Library } from './library';
 import type { Programs } from './programs';
 import type { Setup } from './sequence';
 
@@ -23,7 +24,7 @@ const PERSISTENCE = { aof: ['--save', '', '--appendonly', 'yes'], rdb: [], none:
 const asOptions = (directives: readonly string[]): string[] =>
   directives.flatMap((directive) => `--${directive}`.split(' '));
 
-/** Creates and removes the containers of a sequence. Only one shard is used; the other masters of a cluster just vote. */
+/** Creates and removes the containers of a sequence. Only one shard is used; the other masters of a cluster vote, and take drained slots. */
 export class Topology {
   readonly name = uniqueName('t-seq');
   readonly #block = nextPorts();
@@ -31,6 +32,8 @@ export class Topology {
   ports: readonly number[] = [];
   /** Of the sentinels, or of the cluster's other nodes. */
   voters: readonly number[] = [];
+  /** Set if the test library has created it. */
+  library: Library | undefined;
   /** The arguments with which each hand-made container was created, by its port. */
   readonly #recipes = new Map<number, readonly string[]>();
   /** What removes the things that were created so far, in the order of their creation. */
@@ -58,8 +61,13 @@ export class Topology {
     return `${this.name}-${isSentinel ? `sentinel-${this.voters.indexOf(port) + 1}` : port}`;
   }
 
+  /** The ports of all data nodes, by their numbers. The other nodes of a cluster come after those of the shard. */
+  get dataPorts(): readonly number[] {
+    return this.setup.shape === 'cluster' ? [...this.ports, ...this.voters] : this.ports;
+  }
+
   portOf(node: number): number {
-    const port = this.ports[node];
+    const port = this.dataPorts[node];
     if (port === undefined) throw new Error(`there is no node ${node}`);
     return port;
   }
@@ -101,30 +109,34 @@ export class Topology {
     const { shape, image, persistence } = this.setup;
     const { firstPort, firstSentinelPort } = this.#block;
     const ofShape = {
-      replication: [],
-      sentinel: [
-        ...[
-          `sentinels=${this.voters.length}`,
-          `quorum=${this.#quorum}`,
-          `firstSentinelPort=${firstSentinelPort}`,
-        ],
-        ...[`downAfterMs=${PATIENT_MS}`, `failoverTimeoutMs=${FAILOVER_TIMEOUT_MS}`],
-      ],
-      cluster: [`nodeTimeoutMs=${PATIENT_MS}`],
+      replication: {},
+      sentinel: {
+        ...{ sentinels: this.voters.length, quorum: this.#quorum, firstSentinelPort },
+        ...{ downAfterMs: PATIENT_MS, failoverTimeoutMs: FAILOVER_TIMEOUT_MS },
+      },
+      cluster: { nodeTimeoutMs: PATIENT_MS },
     }[shape];
-    const fields = [
-      ...ofShape,
-      `persistence=${persistence[0]}`,
-      `extraConfig=${JSON.stringify(this.#directives)}`,
-    ];
-    await this.programs.succeed(
-      ...['up', this.name, '--shape', shape, '--image', image, '--port', `${firstPort}`],
-      ...['--replicas', `${persistence.length - 1}`, ...fields.flatMap((field) => ['--set', field])],
-    );
-    this.#removals.push(() => this.programs.succeed('down', this.name));
+    const fields = { ...ofShape, persistence: persistence[0], extraConfig: this.#directives };
+    const replicas = persistence.length - 1;
+    if (this.setup.usesLibrary) {
+      const options = { name: this.name, shape, image, firstPort, replicas, ...fields };
+      const library = await Library.start(this.programs, options);
+      this.library = library;
+      this.#removals.push(() => library.remove());
+    } else {
+      const settings = Object.entries(fields).flatMap(([field, value]) => [
+        '--set',
+        `${field}=${Array.isArray(value) ? JSON.stringify(value) : value}`,
+      ]);
+      await this.programs.succeed(
+        ...['up', this.name, '--shape', shape, '--image', image, '--port', `${firstPort}`],
+        ...['--replicas', `${replicas}`, ...settings],
+      );
+      this.#removals.push(() => this.programs.succeed('down', this.name));
+    }
     const replication = String(await this.connections.send(firstPort, 'INFO', 'replication'));
-    const replicas = [...replication.matchAll(/,port=(\d+)/g)].map(([, port]) => Number(port));
-    this.ports = [firstPort, ...replicas.sort()];
+    const linked = [...replication.matchAll(/,port=(\d+)/g)].map(([, port]) => Number(port));
+    this.ports = [firstPort, ...linked.sort()];
     if (shape !== 'cluster') return;
     const all = Array.from({ length: 3 * persistence.length }, (_, i) => firstPort + i);
     this.voters = all.filter((port) => !this.ports.includes(port));

@@ -5,7 +5,7 @@ import { planBusySequence } from '../../search/sequences/busy/plan-busy-sequence
 import type { Data } from '../../search/sequences/data';
 import { countFindings, regressions } from '../../search/sequences/report';
 import type { Finding, SequenceResult } from '../../search/sequences/result';
-import { describeStep, type Setup, type Step } from '../../search/sequences/sequence';
+import { describeSetup, describeStep, type Step } from '../../search/sequences/sequence';
 
 /** Each letter is a write. */
 const dataOf = (writes: string): Data =>
@@ -14,21 +14,21 @@ const dataOf = (writes: string): Data =>
 /** `ab*` is the master that clients find, with two writes; `ab!` is another master, `ab` a replica, `-` stopped, `~` paused. */
 type NodeState = string;
 
-/** A pair under sentinels, in which both nodes have the write `a`. Each step takes ten seconds. */
-function pair(persistence: Persistence = 'aof', origin: Setup['origin'] = 'ours') {
-  const ledger = new Ledger({ shape: 'sentinel', origin, persistence: [persistence, persistence] });
+/** A pair under sentinels, in which both nodes have the write `a`. Each step takes ten seconds, its command five. */
+function pair(persistence: Persistence = 'aof', usesLibrary = false) {
+  const ledger = new Ledger({ persistence: [persistence, persistence], ...(usesLibrary && { usesLibrary }) });
   let index = 0;
   const now = (): number => index * 10_000;
   const story = {
     /** @param ms since the next step began */
-    write(name: string, node: number, ms = 1) {
-      const write = { kind: name, db: 0, commands: [], isIn: (data: Data) => data.has(name) };
+    write(name: string, node: number, ms = 1, kind = name) {
+      const write = { kind, db: 0, commands: [], isIn: (data: Data) => data.has(name) };
       ledger.enter({ write, client: 'fixed', node, at: now() + ms });
       return story;
     },
-    step(words: string, states: readonly NodeState[], said = '') {
+    step(words: string, states: readonly NodeState[], isDone = true) {
       const [by, command, node] = words.split(' ');
-      if (command) ledger.noteCommand({ began: now(), ended: now() + 5000, said });
+      if (command) ledger.noteCommand({ began: now(), ended: now() + 5000, isDone });
       const running = states.flatMap((state, node) => {
         const isMaster = /[*!]/.test(state);
         const role = { isMaster, follows: isMaster ? undefined : 1 - node, isHeld: false };
@@ -52,8 +52,7 @@ function pair(persistence: Persistence = 'aof', origin: Setup['origin'] = 'ours'
   return story.write('a', 0).step('time', ['a*', 'a']);
 }
 
-const replaced = (origin?: Setup['origin']) =>
-  pair('aof', origin).step('us kill 0', ['-', 'a']).step('election', ['-', 'a*']);
+const replaced = () => pair().step('us kill 0', ['-', 'a']).step('election', ['-', 'a*']);
 
 describe('the ledger of a busy sequence', () => {
   test('excuses what a killed master had not replicated, but not what its replica had', () => {
@@ -95,24 +94,70 @@ describe('the ledger of a busy sequence', () => {
     expect(story.step('us restart 0', ['a*', 'a']).findings()).toEqual(['silentLoss b']);
   });
 
-  test('excuses what a replaced master accepts when it resumes, until it is a replica', () => {
-    const story = pair().step('us pause 0', ['~', 'a']).step('election', ['~', 'a*']);
-    story.write('b', 0).step('us unpause 0', ['a', 'a*']).write('c', 0).step('us restart 0', ['a', 'a*']);
-    expect(story.findings()).toEqual(['excusedLoss b', 'silentLoss c']);
-  });
-
   test.for([
-    ['hand-made', 'Its first writes were discarded.', 1, 'announcedLoss b'],
-    ['hand-made', 'Its first writes were discarded.', 6000, 'silentLoss b'],
-    ['hand-made', 'It lost data that its replicas still have.', 1, 'silentLoss b'],
-    ['ours', 'Its first writes were discarded.', 1, 'silentLoss b'],
+    ['docker', ['excusedLoss b', 'silentLoss c']],
+    ['us', ['silentLoss b', 'silentLoss c']],
   ] as const)(
-    'a start (%s) that says “%s” makes a write after %i ms an %s',
-    ([origin, said, ms, expected]) => {
-      const story = replaced(origin).write('b', 0, ms).step('us start 0', ['a', 'a*'], said);
-      expect(story.findings()).toEqual([expected]);
+    'judges what a replaced master accepts when %s unpauses it, and afterwards',
+    ([by, expected]) => {
+      const story = pair().step('us pause 0', ['~', 'a']).step('election', ['~', 'a*']);
+      story
+        .write('b', 0)
+        .step(`${by} unpause 0`, ['a', 'a*'])
+        .write('c', 0)
+        .step('us restart 0', ['a', 'a*']);
+      expect(story.findings()).toEqual(expected);
     },
   );
+
+  test.for([
+    ['us', 'stop', 'silentLoss b'],
+    ['us', 'kill', 'silentLoss b'],
+    ['docker', 'stop', 'excusedLoss b'],
+  ])(
+    'if %s unpauses a replica that lacks writes after a %s of its master, that is a %s',
+    ([by, end, expected]) => {
+      const story = pair('aof', true)
+        .step('us pause 1', ['a*', '~'])
+        .write('b', 0)
+        .step('time', ['ab*', '~']);
+      story.step(`us ${end} 0`, ['-', '~']).step(`${by} unpause 1`, ['-', 'a']);
+      expect(story.step('election', ['-', 'a*']).step('us start 0', ['a', 'a*']).findings()).toEqual([
+        expected,
+      ]);
+    },
+  );
+
+  test('lets a stop of the library lose what is only in memory', () => {
+    const story = pair('none', true).step('us stop 1', ['a*', '-']).step('us stop 0', ['-', '-']);
+    expect(story.step('us start 0', ['*', '']).findings()).toEqual(['excusedLoss a']);
+  });
+
+  /** `b` is written during the backup, `c` to `e` during the restore, and `f` after it. */
+  test.for([
+    ['completed', 'af', []],
+    ['completed', 'abdef', []],
+    ['completed', 'adf', ['silentLoss e']],
+    ['completed', 'a', ['silentLoss f']],
+    ['completed', 'f', ['silentLoss a']],
+    ['canceled', 'abcdef', []],
+    ['canceled', 'abef', ['silentLoss c, d']],
+  ] as const)('judges a %s restore that leaves %s', ([end, left, expected]) => {
+    const story = pair().write('b', 0).step('us backup', ['ab*', 'ab']);
+    story.write('c', 0, 1000).write('d', 0, 2000).write('e', 0, 3000).write('f', 0, 6000);
+    expect(story.step('us restore', [`${left}*`, left], end === 'completed').findings()).toEqual(expected);
+  });
+
+  test('does not let a restore hide an earlier loss', () => {
+    const story = pair().step('us backup', ['a*', 'a']).step('us restart 0', ['*', '']);
+    expect(story.step('us restore', ['a*', 'a']).findings()).toEqual(['silentLoss a']);
+  });
+
+  test('wants keys and earlier libraries on the master that has received the slot', () => {
+    const story = pair().write('b', 0, 1, 'function').step('time', ['ab*', 'ab']);
+    story.write('c', 0).write('d', 0, 2, 'function').step('us drain 0', ['-', '-', 'a*']);
+    expect(story.findings()).toEqual(['silentLoss function, c', 'excusedLoss function']);
+  });
 
   test('tells a master that lacks the writes of a stopped node from a loss', () => {
     const story = pair().step('us stop 1', ['a*', '-']).write('b', 0).step('us stop 0', ['-', '-']);
@@ -121,7 +166,7 @@ describe('the ledger of a busy sequence', () => {
   });
 
   test('does not pass a sequence without writes', () => {
-    const ledger = new Ledger({ shape: 'sentinel', origin: 'ours', persistence: ['aof'] });
+    const ledger = new Ledger({ persistence: ['aof'] });
     ledger.observe(
       0,
       { by: 'election' },
@@ -132,18 +177,35 @@ describe('the ledger of a busy sequence', () => {
 });
 
 test.for([
-  ['a replaced master is started', /; kill 0; election; start 0;/],
-  ['a killed master is started during an election', /kill 0; start 0, \d+ ms before an election/],
+  ['a replaced master is started', /^sentinel.*; (docker )?kill 0; election; start 0;/],
   [
-    'a master that was once killed is removed',
-    /; kill 0;.* failover 0; stop 1; 3000 ms; docker rm 0; start 1; election/,
+    'a killed master is started during an election',
+    /^sentinel.*ours, aof.*kill 0; start 0, \d+ ms before an election/,
+  ],
+  [
+    'a removed master has writes that its replica lacks',
+    /^sentinel.*ours, aof.*; stop 1; 3000 ms; docker rm 0; start 1; election/,
+  ],
+  ['we wake a replaced master', /^sentinel.*; pause 0; election; unpause 0/],
+  ['we wake a replaced master that Docker has paused', /; docker pause 0; election; unpause 0/],
+  ['a repair wakes a replaced master', /pause 0; election; repair/],
+  ['Docker wakes a master that we have paused', /; pause 0; [^;]*; docker unpause 0/],
+  [
+    'a restore is canceled after its deletion',
+    /write everything.*restore --yes, canceled after its deletion/,
+  ],
+  [
+    'a master with functions is drained key by key',
+    /^cluster of redis:[78]\.0.*write (everything|functions).*drain/,
+  ],
+  [
+    'the library wakes an outdated replica',
+    /library, aof.*pause 1; links time out; 3000 ms; stop 0; unpause 1; election/,
   ],
 ] as const)('in the first 50 busy sequences, %s', ([, story]) => {
-  const plans = Array.from({ length: 50 }, (_, i) => planBusySequence(i + 1))
-    .filter(
-      ({ setup }) => setup.shape === 'sentinel' && setup.origin === 'ours' && setup.persistence[0] === 'aof',
-    )
-    .map(({ steps }) => steps.map(describeStep).join('; '));
+  const plans = Array.from({ length: 50 }, (_, i) => planBusySequence(i + 1)).map(({ setup, steps }) =>
+    [describeSetup(setup), ...steps.map(describeStep)].join('; '),
+  );
   expect(plans).toContainEqual(expect.stringMatching(story));
 });
 
@@ -162,7 +224,7 @@ describe('the results of busy sequences', () => {
   test('count sequences, and add up backups and writes', () => {
     const text = countFindings([[resultWith(lost('silentLoss'), lost('silentLoss')), resultWith()]]);
     expect(text).toMatch(
-      /^Lost silently +1$.*^Backups +4$.*^Acknowledged writes +200$.*^ +Lost silently +14$/ms,
+      /^Lost silently +1$.*^Losses without an excuse +2$.*^Refusals +0$.*^Backups +4$.*^Acknowledged writes +200$.*^ +Lost silently +14$/ms,
     );
   });
 });

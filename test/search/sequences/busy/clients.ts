@@ -22,6 +22,7 @@ export class Clients {
   readonly #states = new Map<ClientName, string>();
   readonly #running: Promise<unknown>;
   #isStopped = false;
+  #isRestoring = false;
 
   constructor(
     private readonly topology: Topology,
@@ -37,6 +38,16 @@ export class Clients {
     await this.#running;
     for (const connection of this.#open.values()) connection.disconnect();
     this.#questions.close();
+  }
+
+  /** A restore deletes what later writes would build on, at a moment that no client knows. So each stands alone meanwhile. */
+  async duringRestore<Result>(restore: () => Promise<Result>): Promise<Result> {
+    this.#isRestoring = true;
+    try {
+      return await restore();
+    } finally {
+      this.#isRestoring = false;
+    }
   }
 
   async #run(client: ClientName): Promise<void> {
@@ -69,11 +80,15 @@ export class Clients {
   async #write(client: ClientName, node: number, attempt: number): Promise<void> {
     const { shape, workload = 'everything' } = this.topology.setup;
     const connection = this.#connect(client, this.topology.portOf(node));
+    let isFirst = true;
     for (const write of seriesOf(workload, shape === 'cluster' ? [0] : [0, 3], client, attempt)) {
-      if (this.#isStopped) return;
+      const standsAlone = this.#isRestoring;
+      if (this.#isStopped || (standsAlone && !isFirst)) return;
+      isFirst = false;
       await sendOn(connection, [['SELECT', write.db], ...write.commands]);
       this.ledger.enter({ write, client, node, at: Date.now() });
       this.#tell(client, `writes to ${node}`);
+      if (standsAlone) return;
       await sleep(PACE_MS);
     }
   }

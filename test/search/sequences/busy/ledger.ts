@@ -8,9 +8,6 @@ import type { MarkedWrite } from './workloads';
 /** With `appendfsync everysec`, a server keeps writes from its file for up to this long. ms */
 const UNWRITTEN_MS = 2000;
 
-/** A message of any wording that speaks of writes and of their loss. Quotes separate the messages in JSON. */
-const WARNING = /write[^"\n]*(lost|discard)|(lost|discard)[^"\n]*write/i;
-
 export type ClientName = 'fixed' | 'asking';
 
 /** All times are in ms since 1970. */
@@ -24,13 +21,8 @@ export interface Acknowledged {
 interface Command {
   readonly began: number;
   readonly ended: number;
-  /** What the product printed. */
-  readonly said: string;
-}
-
-interface Excuse {
-  readonly kind: 'excusedLoss' | 'announcedLoss';
-  readonly why: string;
+  /** Whether it was neither refused nor canceled. */
+  readonly isDone: boolean;
 }
 
 interface Entry extends Acknowledged {
@@ -38,9 +30,12 @@ interface Entry extends Acknowledged {
   readonly holders: Set<number>;
   /** Whether another node was ever seen to have it. */
   isReplicated: boolean;
-  excuse: Excuse | undefined;
+  /** Why its loss would be an accepted one. */
+  excuse: string | undefined;
   /** The step since which clients do not find it. */
   missingSince: number | undefined;
+  /** A restore has ended its story: it was deleted on request, or had been lost before. */
+  isClosed: boolean;
 }
 
 /** What one step has changed. */
@@ -56,24 +51,37 @@ interface Change {
 const upIn = (view: View | undefined): number[] =>
   view ? [...view.running.map(({ node }) => node), ...view.paused] : [];
 
-const isCrash = (step: Step): boolean => 'command' in step && ['kill', 'rm'].includes(step.command);
+const commandOf = (step: Step): string | undefined => ('command' in step ? step.command : undefined);
+
+const isCrash = (step: Step): boolean => commandOf(step) === 'kill' || commandOf(step) === 'rm';
+
+const isWokenByDocker = (step: Step): boolean => step.by === 'docker' && step.command === 'unpause';
 
 const timeOfDay = (at: number): string => new Date(at).toISOString().slice(11, 23);
 
 /** Follows each acknowledged write of a busy sequence from node to node, and says whether its loss is an accepted one. */
 export class Ledger {
   readonly #entries: Entry[] = [];
-  /** Masters that were replaced while they were paused, and have not yet learned of it. */
+  /** Masters that Docker has unpaused after they were replaced, and that have not yet learned of it. */
   readonly #resumed = new Set<number>();
   #command: Command | undefined;
   #view: View | undefined;
   #step = 0;
+  /** When the last backup began. */
+  #savedAt = 0;
+  /** When the drain began that took the slot to another shard. */
+  #drainedAt: number | undefined;
 
-  constructor(private readonly setup: Pick<Setup, 'shape' | 'origin' | 'persistence'>) {}
+  constructor(private readonly setup: Pick<Setup, 'persistence' | 'usesLibrary'>) {}
 
   /** How many writes were looked for. */
   get checked(): number {
     return this.#due.length;
+  }
+
+  /** Whether clients do not find a write whose loss has no excuse. */
+  get hasLosses(): boolean {
+    return this.#due.some(({ missingSince, excuse }) => missingSince !== undefined && !excuse);
   }
 
   enter(acknowledged: Acknowledged): void {
@@ -84,6 +92,7 @@ export class Ledger {
       isReplicated: false,
       excuse: undefined,
       missingSince: undefined,
+      isClosed: false,
     });
   }
 
@@ -98,11 +107,15 @@ export class Ledger {
     [this.#step, this.#view, this.#command] = [index, after, undefined];
     const ended = upIn(before).filter((node) => !upIn(after).includes(node));
     const change = { step, command, before, after, ended };
-    if (this.setup.shape === 'sentinel' && before?.serving)
-      for (const node of before.paused) this.#resumed.add(node);
+    if (isWokenByDocker(step) && before?.serving) for (const node of before.paused) this.#resumed.add(node);
+    if (command?.isDone && commandOf(step) === 'backup') this.#savedAt = command.began;
+    if (command?.isDone && commandOf(step) === 'restore') this.#restore(command, after);
+    if (command && this.#receiver !== undefined) this.#drainedAt ??= command.began;
     const drops = ended.map((node) => ({ node, after: this.#keptUntil(node, change) }));
-    for (const entry of this.#due) {
+    for (const entry of this.#due.filter(({ isClosed }) => !isClosed)) {
       const wasHeld = entry.holders.size > 0;
+      // No client looks for anything on a drained shard.
+      if (this.#drainedAt !== undefined) entry.holders.clear();
       for (const drop of drops) if (entry.at > drop.after) entry.holders.delete(drop.node);
       this.#follow(entry, change, wasHeld);
     }
@@ -131,8 +144,10 @@ export class Ledger {
         return { kind, step, what, writes: group.length };
       }),
     );
-    const left = this.#due.filter(({ holders, excuse }) => holders.size > 0 && !excuse);
-    const nodes = this.setup.persistence.map((_, node) => node);
+    const left = this.#due.filter(
+      ({ holders, excuse, isClosed }) => holders.size > 0 && !excuse && !isClosed,
+    );
+    const nodes = this.#receiver === undefined ? [...this.setup.persistence.keys()] : [this.#receiver];
     const holders = nodes.filter((node) => left.every((entry) => entry.holders.has(node)));
     return [...losses, ...judgeEnd(this.#step, this.#view, nodes.length, holders)];
   }
@@ -140,6 +155,26 @@ export class Ledger {
   /** The writes that were acknowledged before the nodes were last read. */
   get #due(): Entry[] {
     return this.#entries.filter(({ at }) => at < (this.#view?.readAt ?? 0));
+  }
+
+  /** The master of another shard, if it has the slot. */
+  get #receiver(): number | undefined {
+    return this.#view?.running.find(({ node }) => node >= this.setup.persistence.length)?.node;
+  }
+
+  /**
+   * Closes the writes that a completed restore was to delete: those from the backup until it took effect. For each client,
+   * that is no later than the first of its writes during the restore that has stayed.
+   */
+  #restore({ began, ended }: Command, { running }: View): void {
+    const hasTakenEffect = new Set<ClientName>();
+    for (const entry of this.#due) {
+      const { write, client, at, missingSince } = entry;
+      const hasStayed = running.some(({ data }) => write.isIn(data));
+      if (at > ended || (at >= began && hasStayed)) hasTakenEffect.add(client);
+      const isDeleted = at >= this.#savedAt && !hasTakenEffect.has(client) && !hasStayed;
+      entry.isClosed ||= isDeleted || missingSince !== undefined;
+    }
   }
 
   /** The files of a node that has just stopped certainly have the writes until this time. */
@@ -177,28 +212,25 @@ export class Ledger {
     entry: Entry,
     { step, command, before, after, ended }: Change,
     isGone: boolean,
-  ): Excuse | undefined {
-    const excused = (why: string): Excuse => ({ kind: 'excusedLoss', why });
-    const { node, at, isReplicated } = entry;
+  ): string | undefined {
+    const { write, node, at, isReplicated, holders } = entry;
     if (this.#resumed.has(node) && at >= (before?.readAt ?? 0))
-      return excused('it was a paused master that the sentinels had replaced');
+      return 'Docker unpaused a master that had been replaced';
+    const isLeftBehind = node !== this.#receiver && at >= (this.#drainedAt ?? Number.POSITIVE_INFINITY);
+    if (isLeftBehind && write.kind === 'function')
+      return 'a library belongs to no slot, and these were loaded on another master after its drain began';
     if (!command || !('command' in step)) return undefined;
+    if (isWokenByDocker(step) && !after.serving && !after.running.some((one) => holders.has(one.node)))
+      return 'Docker unpaused a replica that lacked them';
     const crashed = isCrash(step) ? ended : [];
     const isCutOff = crashed.includes(node) || (step.command === 'pause' && step.nodes.includes(node));
-    // Nobody can keep a replica that is up from being elected. One that is stopped has to be held back at its start.
-    const hasSuccessor = upIn(after).some((other) => other !== node);
+    // Nobody can keep a running replica from being elected. One that is stopped or paused has to be held back when it returns.
+    const hasSuccessor = after.running.some((other) => other.node !== node);
     if (isCutOff && before?.serving?.node === node && !isReplicated && hasSuccessor)
-      return excused(`no replica had them at ${describeStep(step)}`);
-    if (isGone && (crashed.length > 0 || (step.by === 'docker' && ended.length > 0)))
-      return excused(`no file was certain to have them at ${describeStep(step)}`);
-    const isStarted =
-      step.command === 'start'
-        ? !upIn(before).includes(node)
-        : step.command === 'restart' && (step.nodes.length === 0 || step.nodes.includes(node));
-    const isInGap =
-      this.setup.origin === 'hand-made' && isStarted && at >= command.began && at <= command.ended;
-    if (isInGap && WARNING.test(command.said))
-      return { kind: 'announcedLoss', why: `${describeStep(step)} said so` };
+      return `no replica had them at ${describeStep(step)}`;
+    const acceptsLossOfMemory = step.by === 'docker' || (this.setup.usesLibrary && step.command === 'stop');
+    if (isGone && (crashed.length > 0 || (acceptsLossOfMemory && ended.length > 0)))
+      return `no file was certain to have them at ${describeStep(step)}`;
     return undefined;
   }
 
@@ -206,7 +238,7 @@ export class Ledger {
     { write, holders, excuse }: Entry,
     backups: readonly Backup[],
   ): { kind: FindingKind; note?: string } | undefined {
-    if (excuse) return { kind: excuse.kind, note: excuse.why };
+    if (excuse) return { kind: 'excusedLoss', note: excuse };
     if (holders.size > 0)
       return { kind: 'outdatedMaster', note: `only node ${[...holders].join(' and ')} has them` };
     const backup = backups.find(({ data }) => write.isIn(data));

@@ -1,7 +1,7 @@
 import type { Persistence } from '../../../../src/domain/model/spec';
 import { Dice, type Weighted } from '../dice';
 import { SEQUENCE_IMAGES } from '../plan-sequence';
-import type { Sequence, Setup, Step } from '../sequence';
+import type { OurStep, Sequence, Setup, Step } from '../sequence';
 
 /** Longer than an append-only file may lag, so that a crash cannot excuse all writes of this time. ms */
 const LONG_MS = 3000;
@@ -30,7 +30,7 @@ export function planBusySequence(seed: number, images: readonly string[] = SEQUE
 }
 
 function planSetup(dice: Dice, images: readonly string[]): Setup {
-  const shape = dice.named({ sentinel: 13, replication: 4, cluster: 3 });
+  const shape = dice.named({ sentinel: 12, replication: 4, cluster: 4 });
   const origin = dice.named({ ours: 7, 'hand-made': 3 });
   // Each replica of a cluster of ours costs three servers.
   const nodes = dice.chance({ sentinel: 0.3, replication: 0.5, cluster: 0.1 }[shape]) ? 3 : 2;
@@ -41,6 +41,7 @@ function planSetup(dice: Dice, images: readonly string[]): Setup {
     ...(dice.chance(0.15) && { logging: 'loglevel warning' as const }),
     ...(shape === 'sentinel' && dice.chance(0.3) && { sentinels: 3 }),
     workload: dice.named({ everything: 6, counters: 2, functions: 2 }),
+    ...(origin === 'ours' && dice.chance(0.35) && { usesLibrary: true as const }),
   };
 }
 
@@ -63,7 +64,9 @@ class Planner {
   }
 
   steps(): Step[] {
-    const length = this.dice.one([7, 9, 11]);
+    // A drain leaves the shard without a part to play, so it comes last.
+    const drains = this.setup.shape === 'cluster' && this.dice.chance(0.6);
+    const length = this.dice.one(drains ? [1, 4] : [5, 7, 9]);
     while (this.#steps.length < length)
       this.dice.weighted([
         [5, () => this.#replaceMaster()],
@@ -71,9 +74,11 @@ class Planner {
         [this.#noted.has(this.#master) ? 14 : 3, () => this.#outdateReplica()],
         [2, () => this.#bounce()],
         [2, () => this.#restart()],
-        [1.5, () => this.#pauseMaster()],
-        [1, () => this.#pauseReplica()],
+        [this.setup.shape === 'cluster' ? 12 : 5, () => this.#pauseMaster()],
+        [3, () => this.#pauseReplica()],
+        [5, () => this.#restore()],
       ])();
+    if (drains) this.#steps.push({ by: 'us', command: 'drain', nodes: [this.#master] });
     const last = this.#steps.at(-1);
     if (last?.by === 'us' && last.command === 'start' && last.nodes.length === 0) this.#steps.pop();
     return [...this.#steps, { by: 'us', command: 'start', nodes: [], waits: true }];
@@ -87,17 +92,18 @@ class Planner {
     const old = this.#master;
     // Without voters, the manual rules out replacing a master whose container is missing.
     this.#end([old], { stop: 2, kill: 6, dockerStop: 1, dockerKill: 2, remove: this.#elects ? 1 : 0 });
-    if (this.#elects) this.#steps.push({ by: 'election' });
-    else
-      this.#steps.push({
-        by: 'us',
-        command: 'failover',
-        nodes: [this.dice.one(this.#replicas)],
-        confirms: true,
-      });
+    this.#replace();
     this.#perhapsSave();
+    this.#perhapsRepair();
     this.#us('start', old);
     this.#failOver(this.dice.chance(0.7) ? old : this.#someNode());
+  }
+
+  #replace(): void {
+    const nodes = [this.dice.one(this.#replicas)];
+    this.#steps.push(
+      this.#elects ? { by: 'election' } : { by: 'us', command: 'failover', nodes, confirms: true },
+    );
   }
 
   #raceElection(): void {
@@ -127,6 +133,7 @@ class Planner {
     const remove = this.#noted.has(this.#master) ? 10 : 3;
     this.#end([this.#master], { stop: 2, kill: 2, dockerStop: 1, dockerKill: 1, remove });
     this.#us('start', replica);
+    this.#perhapsRepair();
     if (this.#elects) this.#steps.push({ by: 'election' });
     this.#us('start');
     if (!isAlone) this.#failOver(this.#master);
@@ -136,6 +143,7 @@ class Planner {
   #bounce(): void {
     const nodes = this.dice.one([[this.#master], [this.#someNode()], [this.#master, ...this.#replicas]]);
     this.#end(nodes, { stop: 2, kill: 2, dockerStop: 1, dockerKill: 2, remove: 2 });
+    this.#perhapsRepair();
     this.#us('start', ...nodes);
     this.#failOver(this.#master);
   }
@@ -147,30 +155,60 @@ class Planner {
   }
 
   #pauseMaster(): void {
-    // The manual accepts what a replaced master loses when it resumes only where sentinels have replaced it.
-    const isReplaced = this.setup.shape === 'sentinel' && this.dice.chance(0.6);
-    this.#whilePaused(this.#master, () =>
-      this.#steps.push(isReplaced ? { by: 'election' } : { by: 'time', ms: 1000 }),
-    );
-    if (isReplaced) this.#failOver(this.#someNode());
+    this.#whilePaused(this.#master, (waker) => {
+      // Without voters, nobody but us would tell the old master that it was replaced.
+      if ((this.#elects || waker === 'us') && this.dice.chance(0.7)) this.#replace();
+      else this.#steps.push({ by: 'time', ms: 500 });
+    });
+    this.#failOver(this.dice.chance(0.3) ? this.#someNode() : this.#master);
   }
 
   #pauseReplica(): void {
     const master = this.#master;
     this.#whilePaused(this.dice.one(this.#replicas), () => {
-      this.#steps.push({ by: 'time', ms: 1000 });
-      this.#end([master], { stop: 2, kill: 2, dockerStop: 0, dockerKill: 1, remove: 1 });
+      // Otherwise the replica finds the writes in its socket when it wakes.
+      const isBehind = this.dice.chance(0.7);
+      if (isBehind) this.#steps.push({ by: 'timeout' });
+      this.#steps.push({ by: 'time', ms: isBehind ? LONG_MS : 500 });
+      this.#end([master], { stop: 4, kill: 2, dockerStop: 0, dockerKill: 1, remove: 1 });
     });
-    if (this.#elects && this.dice.chance(0.5)) this.#steps.push({ by: 'election' });
+    if (this.#elects && this.dice.chance(0.8)) this.#steps.push({ by: 'election' });
     this.#us('start', master);
     this.#failOver(master);
   }
 
-  #whilePaused(node: number, meanwhile: () => void): void {
-    const by = this.dice.one(['us', 'docker'] as const);
-    this.#steps.push({ by, command: 'pause', nodes: [node] });
-    meanwhile();
-    this.#steps.push({ by, command: 'unpause', nodes: [node] });
+  /** Whoever has paused the node, anybody may wake it. */
+  #whilePaused(node: number, meanwhile: (waker: 'us' | 'docker') => void): void {
+    const waker = this.dice.named({ us: 7, docker: 3 });
+    this.#steps.push({ by: this.dice.named({ us: 6, docker: 4 }), command: 'pause', nodes: [node] });
+    meanwhile(waker);
+    if (waker === 'us') this.#perhapsRepair();
+    this.#steps.push({ by: waker, command: 'unpause', nodes: [node] });
+  }
+
+  /** A replica that is stopped meanwhile comes back with more data than its master has. */
+  #restore(): void {
+    const stopped = this.dice.chance(0.2) ? [this.dice.one(this.#replicas)] : [];
+    const canceledAfter = this.dice.weighted<OurStep['canceledAfter']>([
+      [4, undefined],
+      [4, 'deletion'],
+      [2, this.dice.one([500, 1000, 1500, 2000, 3000])],
+    ]);
+    this.#steps.push({ by: 'us', command: 'backup', nodes: [] });
+    if (stopped.length > 0) this.#end(stopped, { stop: 2, kill: 1, dockerStop: 1, dockerKill: 1, remove: 0 });
+    this.#steps.push({
+      by: 'us',
+      command: 'restore',
+      nodes: [],
+      confirms: true,
+      ...(canceledAfter && { canceledAfter }),
+    });
+    if (stopped.length > 0) this.#us('start', ...stopped);
+  }
+
+  /** If it brings the nodes back, the step that would have done so is skipped. */
+  #perhapsRepair(): void {
+    if (this.dice.chance(0.3)) this.#steps.push({ by: 'us', command: 'repair', nodes: [], confirms: true });
   }
 
   #perhapsSave(): void {

@@ -37,9 +37,12 @@ const has = (name: string) => (at: Lookup) => at(name) !== undefined;
 const reaches = (name: string, least: number) => (at: Lookup) =>
   Number.parseInt(at(name)?.value ?? '', 10) >= least;
 
+/** `MIGRATE` sends the time that is left, so a key that has moved expires a little later. */
+const expires = (name: string) => (at: Lookup) => Math.abs((at(name)?.expiresAt ?? 0) - IN_2096) < 10_000;
+
 const strings: Job = ({ id }) => [
   ['string', [['SET', key(`order:${id}`), id]], (at) => at(`order:${id}`)?.value === id],
-  ['expiry', [['PEXPIREAT', key(`order:${id}`), IN_2096]], (at) => at(`order:${id}`)?.expiresAt === IN_2096],
+  ['expiry', [['PEXPIREAT', key(`order:${id}`), IN_2096]], expires(`order:${id}`)],
 ];
 
 const collections: Job = ({ id, round }) => [
@@ -108,7 +111,8 @@ const JOBS: Readonly<Record<Workload, readonly Job[]>> = {
 };
 
 /**
- * Writes without end. Each builds on the earlier ones, so a client begins a new series after any error.
+ * Writes without end. Each builds on the earlier ones, so a client begins a new series after any error. The
+ * first one builds on nothing.
  * @param number of this series of the client; it also decides which write comes first
  */
 export function* seriesOf(

@@ -5,6 +5,7 @@ import { switching } from '../../domain/model/health/effects';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
+import { userAction } from '../../domain/model/user-actions';
 import type { FailoverOutcome, NodeRef, Promotion } from '../../domain/topologies/failover/failover-plan';
 import { planFailover, shardFor } from '../../domain/topologies/failover/plan-failover';
 import { promote } from '../../operations/failover/promote';
@@ -108,10 +109,11 @@ function headline({ to, heldMs, lostBytes, untold, evictedKeys }: FailoverOutcom
     const done = text('{0} is now master; writes that the old master had not replicated are lost.', to);
     if (untold === undefined) return done;
     return text(
-      '{0} If {1} is started again, it comes back as a second master, because it has no configuration file that could be changed. In that case, make it a replica of {2} with REPLICAOF.',
+      '{0} {1} has no configuration file that could be changed, so Docker would start it as a second master. Use {3}, which makes it a replica of {2}.',
       done,
       untold,
       to,
+      userAction('startNode'),
     );
   }
   if (evictedKeys) return text('{0} is now master; writes paused for {1}.', to, formatDuration(heldMs));

@@ -86,6 +86,7 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
   const [networkName, network] = chooseNetwork(info);
   const volumes = (info.Mounts ?? []).filter((mount) => mount.Type === 'volume' && mount.Name);
   const published = publishedPort(info, labels?.port);
+  const lostNetwork = cutOffFrom(info);
   const volume = volumes.find((mount) => mount.Destination === '/data') ?? volumes[0];
   // Our own nodes can have that label only from an image that Compose has built.
   const service = labels ? undefined : serviceOf({ rawLabels });
@@ -103,14 +104,15 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
       networkName,
       networkId: network?.NetworkID || undefined,
       gateways: addresses(info).flatMap(({ gateway }) => gateway ?? []),
-      cutOffFrom: cutOffFrom(info),
+      cutOffFrom: lostNetwork,
       volumeName: volume?.Name,
       ...(info.Machine && { machine: info.Machine.Name, machineIsAway: !info.Machine.Responds }),
     },
     labels,
     rawLabels,
     addresses: addresses(info),
-    networks: Object.keys(info.NetworkSettings?.Networks ?? {}),
+    // A server that is cut off still belongs with those that it will meet again.
+    networks: lostNetwork ? [lostNetwork] : Object.keys(info.NetworkSettings?.Networks ?? {}),
     ports: ports(info),
     // Podman lists no network mode.
     hostNetwork:

@@ -38,13 +38,17 @@ export class DiscoveredContainer {
     this.#noteAddresses();
   }
 
-  /** For a container that has stopped: the addresses that it had. */
+  /** For a container that has stopped or is cut off: the addresses that it had. */
   get hadAddresses(): readonly string[] {
-    return this.runs ? [] : this.#hadAddresses;
+    return this.#isConnected ? [] : this.#hadAddresses;
   }
 
   #noteAddresses(): void {
-    if (this.runs) this.#hadAddresses = this.row.addresses.map(({ ip }) => ip);
+    if (this.#isConnected) this.#hadAddresses = this.row.addresses.map(({ ip }) => ip);
+  }
+
+  get #isConnected(): boolean {
+    return this.runs && this.row.facts.cutOffFrom === undefined;
   }
 
   get runs(): boolean {

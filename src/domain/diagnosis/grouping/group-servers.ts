@@ -332,11 +332,11 @@ class Grouping {
     return master;
   }
 
-  /** Keeps servers that do not respond in the group where they were last seen. */
+  /** Keeps servers that do not respond, or are cut off, in the group where they were last seen. */
   #keepTogether(data: readonly Sighting[]): void {
     for (const silent of data) {
-      if (silent.told || silent.ours || silent.before === undefined || this.#peers.spokenOf.has(silent))
-        continue;
+      const isHeard = silent.told && silent.row?.facts.cutOffFrom === undefined;
+      if (isHeard || silent.ours || silent.before === undefined || this.#peers.spokenOf.has(silent)) continue;
       const company = (s: Sighting) => s !== silent && s.before === silent.before;
       const other = data.find((s) => company(s) && s.told) ?? data.find(company);
       if (other) this.#unions.join(keyOf(silent), keyOf(other));

@@ -44,9 +44,9 @@ export function intendedMaster(
   const onHost = stoppedOnHost({ ip, port }, from, masters);
   if (onHost) return { master: onHost, ownsAddress: true };
   if (isInOwnNetwork(ip, from) && !masters.some(hasReplicas)) {
-    const stopped = only(
-      masters.filter((s) => hasLostAddress(s) && listensOn(s, port) && inOneProject(s.row, from.row)),
-    );
+    const mayHaveHadIt = (s: ServerRecord): boolean =>
+      s.row.facts.cutOffFrom !== undefined || (hasLostAddress(s) && inOneProject(s.row, from.row));
+    const stopped = only(masters.filter((s) => mayHaveHadIt(s) && listensOn(s, port)));
     if (stopped) return { master: stopped, ownsAddress: true };
   }
   const mayHaveMoved = isAbandoned && isInOwnNetwork(ip, from);

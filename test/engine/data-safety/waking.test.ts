@@ -1,5 +1,4 @@
 // A master that comes back from a pause, while a client that never asks the sentinels keeps its connection.
-import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Spec } from '../../../src/domain/model/spec';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
@@ -85,11 +84,10 @@ test('a replica that slept through writes is not elected while their master is s
   await fixture.run(master, 'SET', 'k', 'kept');
   await succeed('stop', t.name, master.name);
   await succeed('unpause', t.name, replica.name);
-  const redis = new Redis(containerOf(replica).publishedPort ?? Number.NaN, '127.0.0.1');
-  onTestFinished(() => redis.disconnect());
-  expect(await redis.config('GET', 'replica-priority')).toEqual(['replica-priority', '0']);
+  await monitor.relist();
+  expect(await fixture.run(replica, 'CONFIG', 'GET', 'replica-priority')).toEqual(['replica-priority', '0']);
   await succeed('start', t.name, '--wait');
-  await expect.poll(() => redis.get('k')).toBe('kept');
+  await expect.poll(() => fixture.run(replica, 'GET', 'k')).toBe('kept');
 });
 
 test('a replica that slept through a failover follows the new master', async () => {

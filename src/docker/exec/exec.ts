@@ -288,7 +288,8 @@ export function tunnelScript(port: number, host = '127.0.0.1'): string {
 
 /**
  * Like {@link tunnelScript}, but its connection stays open for some seconds from its start, whatever becomes of us. If its
- * container is paused meanwhile, it stays open for a second after that.
+ * container is paused meanwhile, it stays open for a second after that. BusyBox's `cat` would lock the pipe while it waits
+ * for input (sendfile), so `dd` copies.
  */
 export const lingeringTunnel = (port: number, host: string | undefined, seconds: number): string =>
-  `{ sleep ${seconds} & cat; wait; sleep 1; } | { ${tunnelScript(port, host)}; }`;
+  `{ sleep ${seconds} & dd bs=65536 2>/dev/null; wait; sleep 1; } | { ${tunnelScript(port, host)}; }`;

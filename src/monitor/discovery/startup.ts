@@ -62,6 +62,8 @@ export interface Startup {
   readonly mayFollow: Configuration['follows'];
   /** Whether a script may write its configuration file, or choose its arguments, at a start. */
   readonly isScripted: boolean;
+  /** Whether its command does nothing but start the server, through its image's own entry point at most. */
+  readonly runsOnlyServer?: boolean;
   /** Whether every start gives a sentinel an id, whatever its configuration file has until then. */
   readonly getsIdAtStart?: boolean;
   /** The file where a cluster node stores its view of the cluster. */
@@ -149,6 +151,7 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     follows: isCertain('replicaof') ? follows : undefined,
     mayFollow: follows?.ip ? follows : undefined,
     isScripted: !known?.command || known.file?.isWritten === true,
+    runsOnlyServer: known?.command !== undefined && !runsMore([inspected.Path, ...inspected.Args]),
     getsIdAtStart: known !== undefined && setsSentinelId(known),
     clusterFile: clusterFile && inFolder(clusterFile),
     snapshotFile: inFolder(snapshotFile),
@@ -158,6 +161,14 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     tls: tls && { ...tls, files: withPaths(tls.files, inFolder) },
   };
 }
+
+/** Whether a command names a script, or gives a shell more than one command. */
+const runsMore = (command: readonly string[]): boolean =>
+  command.some(
+    (word, i) =>
+      (/\.sh\b/.test(word) && !word.endsWith('docker-entrypoint.sh')) ||
+      (/^-\w*c$/.test(command[i - 1] ?? '') && /[;&|`\n]|\$\(/.test(word.replaceAll('\\\n', '').trim())),
+  );
 
 const DATA_PATHS = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
 

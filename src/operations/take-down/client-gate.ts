@@ -17,8 +17,9 @@ import { startupOf } from './roles-at-start';
 /** A cluster node hears of its successor with the first message from any other node. In ms. */
 const INFORMED_MS = 15_000;
 
-/** Without a network, a script could compute other settings, and a server could not bind to its address. */
-const startsWithoutNetwork = ({ isScripted, directives }: Startup): boolean =>
+/** Without a network, a script could wait for ever or compute other settings, and a server could not bind to its address. */
+const startsWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }: Startup): boolean =>
+  runsOnlyServer &&
   !isScripted &&
   directives.every(
     ([name, ...addresses]) =>

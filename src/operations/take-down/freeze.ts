@@ -95,7 +95,7 @@ async function pauseWrites(
   const key = slots ? keyInSlots('topology-lab:never-written:', slots) : 'topology-lab:never-written';
   const [isPaused] = await Promise.all([
     isMaster && target && areWritesPaused(await monitor.connectionTo(node.id), target, key),
-    connection.connect(timeLimits.poll),
+    connection.connect(timeLimits.slowReply),
   ]);
   if (isPaused === true) return undefined;
   const mayBeReplaced = isMaster && failsOverByItself(topology);

@@ -40,6 +40,7 @@ testRows<['sentinel' | 'cluster', 'we' | 'Docker', string, Partial<Spec>]>([
   forRelease(['cluster', 'Docker', 'unpause', CLUSTER]),
   forRelease(['sentinel', 'we', 'repair --yes', SENTINEL]),
   forRelease(['sentinel', 'we', 'unpause', { ...SENTINEL, persistence: 'none', clients: 'host' }]),
+  forRelease(['sentinel', 'we', 'unpause', { ...SENTINEL, persistence: 'rdb', image: 'redis:7.0' }]),
 ])(
   'a replaced %s master that %s paused acknowledges no write after %s',
   async (shape, who, command, changes) => {

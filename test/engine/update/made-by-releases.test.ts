@@ -32,7 +32,8 @@ testRows<[Release, Partial<Spec> | undefined]>([
   forRelease(['1.4.0', CHANGES]),
   forRelease(['1.5.0', CHANGES]),
   forRelease(['1.6.0', CHANGES]),
-  ['1.7.0', CHANGES],
+  forRelease(['1.7.0', CHANGES]),
+  ['1.8.0', CHANGES],
 ])(
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   async (version, changes) => {

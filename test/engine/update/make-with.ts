@@ -20,6 +20,7 @@ const COMMITS = {
   '1.5.0': 'b9a942b3',
   '1.6.0': '7be961a6',
   '1.7.0': '2f13f38a',
+  '1.8.0': '32e77003',
 };
 
 export type Release = keyof typeof COMMITS;

@@ -63,7 +63,8 @@ describeRows<[Release]>([
   forRelease(['1.4.0']),
   forRelease(['1.5.0']),
   forRelease(['1.6.0']),
-  ['1.7.0'],
+  forRelease(['1.7.0']),
+  ['1.8.0'],
 ])('of %s', (release) => {
   const make = (wanted: Wanted) => makeWith(release, wanted);
 
@@ -178,7 +179,7 @@ const findingsOf = async (name: string): Promise<string[]> =>
 const settingOf = async (at: NodeSnapshot, name: string) =>
   ((await fixture.run(at, 'CONFIG', 'GET', name)) as string[])[1];
 
-describeRows<[Release]>([forRelease(['1.5.0']), forRelease(['1.6.0']), ['1.7.0']])(
+describeRows<[Release]>([forRelease(['1.5.0']), forRelease(['1.6.0']), forRelease(['1.7.0']), ['1.8.0']])(
   'after an operation of %s',
   (release) => {
     const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
@@ -292,45 +293,48 @@ describeRows<[Release]>([forRelease(['1.5.0']), forRelease(['1.6.0']), ['1.7.0']
   },
 );
 
-describeRows<[Release]>([forRelease(['1.6.0']), ['1.7.0']])('with the records of %s', (release) => {
-  const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
+describeRows<[Release]>([forRelease(['1.6.0']), forRelease(['1.7.0']), ['1.8.0']])(
+  'with the records of %s',
+  (release) => {
+    const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
-  test('a replica whose newer data the user has given up starts without asking again', async () => {
-    const spec = await newSpec('replication', { replicas: 1, persistence: 'rdb' });
-    const { name } = spec;
-    await makeWith(release, { specs: [spec] });
-    const topology = await readTopology(app, name);
-    const [master, replica] = [headOf(topology), node(topology, (one) => one === replicasOf(topology)[0])];
-    await fixture.run(master, 'SAVE');
-    await fixture.run(master, 'SET', 'last', 'write');
-    await expect.poll(() => fixture.run(replica, 'GET', 'last')).toBe('write');
-    await act('stop', name, replica.id);
-    await succeed('kill', name, master.name);
-    await act('startWithLoss', name, master.id);
-    expect(volumesOf(name)).toContain('redis-topology-lab-consent-');
+    test('a replica whose newer data the user has given up starts without asking again', async () => {
+      const spec = await newSpec('replication', { replicas: 1, persistence: 'rdb' });
+      const { name } = spec;
+      await makeWith(release, { specs: [spec] });
+      const topology = await readTopology(app, name);
+      const [master, replica] = [headOf(topology), node(topology, (one) => one === replicasOf(topology)[0])];
+      await fixture.run(master, 'SAVE');
+      await fixture.run(master, 'SET', 'last', 'write');
+      await expect.poll(() => fixture.run(replica, 'GET', 'last')).toBe('write');
+      await act('stop', name, replica.id);
+      await succeed('kill', name, master.name);
+      await act('startWithLoss', name, master.id);
+      expect(volumesOf(name)).toContain('redis-topology-lab-consent-');
 
-    expect(JSON.parse(await succeed('start', name, '--wait', '--json')).notes).toEqual([]);
-    expect(await succeed('cli', name, '--node', replica.name, 'MGET', 'b', 'last')).toBe('value of b\n\n');
-  });
+      expect(JSON.parse(await succeed('start', name, '--wait', '--json')).notes).toEqual([]);
+      expect(await succeed('cli', name, '--node', replica.name, 'MGET', 'b', 'last')).toBe('value of b\n\n');
+    });
 
-  test('a stopped topology that was created elsewhere is started by its id', {
-    tags: ['release', 'docker'],
-  }, async () => {
-    const project = await UserProject.create();
-    await project.pair();
-    await project.cli('a', 'SET', 'b', 'kept');
-    const { id } = await project.look('a');
-    await act('stopAll', id);
-    expect(await project.docker('ps', '-q', '--filter', `name=${project.prefix}`)).toBe('');
-    await succeed('start', id, '--wait');
-    expect([await project.cli('a', 'GET', 'b'), await project.cli('b', 'GET', 'b')]).toEqual([
-      'kept',
-      'kept',
-    ]);
-  });
-});
+    test('a stopped topology that was created elsewhere is started by its id', {
+      tags: ['release', 'docker'],
+    }, async () => {
+      const project = await UserProject.create();
+      await project.pair();
+      await project.cli('a', 'SET', 'b', 'kept');
+      const { id } = await project.look('a');
+      await act('stopAll', id);
+      expect(await project.docker('ps', '-q', '--filter', `name=${project.prefix}`)).toBe('');
+      await succeed('start', id, '--wait');
+      expect([await project.cli('a', 'GET', 'b'), await project.cli('b', 'GET', 'b')]).toEqual([
+        'kept',
+        'kept',
+      ]);
+    });
+  },
+);
 
-describeRows<[Release]>([['1.7.0']])('with the notes of %s', (release) => {
+describeRows<[Release]>([forRelease(['1.7.0']), ['1.8.0']])('with the notes of %s', (release) => {
   const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
   const backupsOf = async (name: string): Promise<string[]> =>

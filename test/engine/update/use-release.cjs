@@ -168,7 +168,7 @@ const RELEASES = {
     return RELEASES['1.5.0']();
   },
   '1.7.0'() {
-    moved = { 'operations/lifecycle': 'operations/lifecycle/lifecycle' };
+    moved = { ...moved, 'operations/lifecycle': 'operations/lifecycle/lifecycle' };
     const app = RELEASES['1.6.0']();
     const read = (name) => load('app/topologies').readTopology(app, name);
     const acts = {
@@ -186,6 +186,10 @@ const RELEASES = {
       },
     };
     return { ...app, acts };
+  },
+  '1.8.0'() {
+    moved = { 'domain/log': 'domain/model/log' };
+    return RELEASES['1.7.0']();
   },
 };
 

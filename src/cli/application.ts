@@ -33,6 +33,7 @@ export function createApplication(options: EngineOptions, shown: Log): ClosableA
   const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
   const monitor = new EngineMonitor({
     endpoint: () => findEndpoint(options, log),
+    chosenEndpoint: () => findEndpoint({ ...options, startsEngine: false }, log),
     log,
     discovery: () => ({ enabled: discovery, ignore: [] }),
     containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),

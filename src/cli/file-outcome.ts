@@ -1,9 +1,12 @@
+import { engineOf, writeAfterBackups } from '../app/compose/keep-data';
 import { plainNextStart } from '../app/compose/plain-next-start';
 import { writePatch } from '../app/compose/write-patch';
 import type { RepairResult } from '../app/repair/repair';
 import type { NextStart, Patch } from '../domain/compose/next-start';
-import { Failure } from '../domain/model/failure';
+import { Cancelled, Failure, failureSentence } from '../domain/model/failure';
+import { render, type Text, text } from '../domain/model/text';
 import { inCommands } from './advice';
+import type { Invocation } from './invocation';
 
 /** The part of a repair's result that is about the user's files. */
 export interface FileOutcome {
@@ -20,25 +23,33 @@ export interface FileOutcome {
   readonly isDone: boolean;
 }
 
-/** Applies the patch for a Compose project if asked to. */
-export async function fileOutcome(next: NextStart | undefined, writes: boolean): Promise<FileOutcome> {
+/** Applies the patch for a Compose project if asked to, after a backup of the data that it could cost. */
+export async function fileOutcome(
+  { app, operation }: Invocation,
+  next: NextStart | undefined,
+  writes: boolean,
+): Promise<FileOutcome> {
   if (!next) return { data: {}, writes, next, isDone: true };
   const { patch } = next;
   const unchanged = { data: { nextStart: plainNextStart(next, inCommands), written: [] }, writes, next };
   if (!writes) return { ...unchanged, isDone: true };
   if (!patch) return { ...unchanged, isDone: next.isRead && next.problems.length === 0 };
+  let backups: Text[];
   try {
-    await writePatch(patch);
+    backups = await writeAfterBackups(engineOf(app), patch.atStake ?? [], operation, () => writePatch(patch));
   } catch (error) {
     // What was done to the servers must still be reported.
-    if (!(error instanceof Failure)) throw error;
-    return { ...unchanged, failure: error, isDone: false };
+    const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
+    if (!(failure instanceof Failure)) throw failure;
+    const data = { ...unchanged.data, writeFailure: failureSentence(failure, inCommands) };
+    return { ...unchanged, data, failure, isDone: false };
   }
   const data = {
     nextStart: plainNextStart({ ...next, ...patch.result }, inCommands),
     written: patch.files.map(({ path }) => path),
+    ...(backups.length > 0 && { backups: backups.map((one) => render(one, inCommands)) }),
   };
-  return { data, writes, next, written: patch, isDone: patch.result.problems.length === 0 };
+  return { data, writes, next, written: { ...patch, backups }, isDone: patch.result.problems.length === 0 };
 }
 
 /** Whether no problem is left, in the files too if they were to be changed. Decides the exit code and the first sign. */

@@ -8,7 +8,7 @@ import { duration, registryPrefix } from './options';
 type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
 
 const other =
-  (name: keyof typeof import('./commands/others')): Feature[1] =>
+  (name: keyof typeof import('./commands/others') & `${string}Commands`): Feature[1] =>
   async () =>
     (await import('./commands/others'))[name];
 

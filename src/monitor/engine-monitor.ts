@@ -1,4 +1,4 @@
-import type { Endpoint } from '../docker/connection/endpoint';
+import { type Endpoint, hasEngineAt } from '../docker/connection/endpoint';
 import { type ContainerSettings, USUAL_CONTAINERS } from '../docker/containers/containers';
 import { exitReport } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
@@ -36,6 +36,8 @@ export class EngineMonitor implements Provisioner {
   readonly now: () => number;
   /** The user's settings for every container created. */
   readonly containerSettings: () => ContainerSettings;
+  /** Whether this machine has an engine that Compose could use. It connects to none, and starts none. @throws Failure */
+  readonly hasEngine: () => Promise<boolean>;
   readonly #beside: () => readonly EngineMonitor[];
   readonly #link: EngineConnection;
   readonly #attentionChanged = new Emitter();
@@ -56,6 +58,7 @@ export class EngineMonitor implements Provisioner {
 
   constructor(options: EngineMonitorOptions) {
     this.#beside = options.beside ?? (() => []);
+    this.hasEngine = async () => hasEngineAt(await (options.chosenEndpoint ?? options.endpoint)());
     this.log = options.log;
     this.now = options.now ?? Date.now;
     this.containerSettings = options.containers ?? (() => USUAL_CONTAINERS);
@@ -340,6 +343,8 @@ export class EngineMonitor implements Provisioner {
 export interface EngineMonitorOptions {
   /** Returns the engine to use. Called again for each reconnect. */
   readonly endpoint: () => Promise<Endpoint>;
+  /** The same without side effects, if `endpoint` may start an engine. */
+  readonly chosenEndpoint?: () => Promise<Endpoint>;
   readonly log: Log;
   readonly now?: () => number;
   /** Time between two rounds of polling, ms; default 1000. */

@@ -44,20 +44,20 @@ const folder = mkdtempSync(join(tmpdir(), 'topology-lab-lint-'));
 const socket = join(folder, 'docker.sock');
 /** For each connection, the first line that it has sent. */
 const connections: string[] = [];
-const noEngine = createServer((connection) => {
+const brokenEngine = createServer((connection) => {
   const index = connections.push('') - 1;
   connection.once('data', (sent) => {
     connections[index] = String(sent).replace(/\r.*/s, '');
     connection.destroy();
   });
 });
-beforeAll(async () => void (await once(noEngine.listen(socket), 'listening')));
+beforeAll(async () => void (await once(brokenEngine.listen(socket), 'listening')));
 afterAll(() => {
-  noEngine.close();
+  brokenEngine.close();
   rmSync(folder, { recursive: true, force: true });
 });
 // As if started from a terminal, the editor keeps this PATH, and finds a Compose that is on it.
-const env = { DOCKER_HOST: `unix://${socket}`, VSCODE_CLI: '1' };
+const env = { DOCKER_HOST: `unix://${join(folder, 'absent.sock')}`, VSCODE_CLI: '1' };
 
 /** @returns the file's path */
 async function openBrokenFile({ workbench, editor }: JourneyContext, project = COMPOSE): Promise<string> {
@@ -102,7 +102,6 @@ journey(
     await setTheme(workbench, 'Dark Modern');
     await picture('4-preview-dark');
     expect(readFileSync(file, 'utf8')).toBe(COMPOSE);
-    expect(connections).toEqual([]);
     await applyButton(workbench).click();
     await page.getByText('No problems have been detected in the workspace.').first().waitFor();
     await workbench.tab('Patch for').waitFor({ state: 'detached' });
@@ -118,14 +117,12 @@ journey(
     await workbench.tab('Check of compose.yaml').waitFor();
     await (await workbench.webview('body.vscode-body')).getByText('No problem was found.').waitFor();
     await picture('6-report');
-    // Fix All has run “docker compose config”. A docker command without that plugin pings its engine before it says so.
-    expect(connections.filter((line) => !line.startsWith('HEAD /_ping'))).toEqual([]);
   },
   { env, container: 'Explorer' },
 );
 
 journey(
-  'saving applies only the safe fixes',
+  'saving applies only the safe fixes, and only the others ask the engine',
   'lint-on-save',
   async (me) => {
     const { workbench, picture } = me;
@@ -147,8 +144,18 @@ journey(
     await problemRows(workbench, 'cluster-create-prompt').waitFor();
     await workbench.runCommand('File: Save without Formatting');
     await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 30_000 }).toBe(`# typed\n${project}`);
+    expect(connections).toEqual([]);
+
+    await quickFix(workbench, problemRows(workbench, 'master-address'), 'Set “replicaof');
+    await workbench.dialog('may have data on the engine').waitFor();
+    await picture('withheld');
+    expect(await workbench.editorText()).toContain('127.0.0.1');
   },
-  { env, container: 'Explorer', settings: { 'editor.codeActionsOnSave': { 'source.fixAll': 'explicit' } } },
+  {
+    env: { ...env, DOCKER_HOST: `unix://${socket}` },
+    container: 'Explorer',
+    settings: { 'editor.codeActionsOnSave': { 'source.fixAll': 'explicit' } },
+  },
 );
 
 journey(

@@ -13,7 +13,8 @@ import {
   type ProjectLabels,
   readProject,
 } from '../../domain/compose/read/project';
-import { isSame, readSetup, type Setup, type SetupSources } from '../../domain/compose/setup';
+import { serversAtStake } from '../../domain/compose/servers-at-stake';
+import { isSame, type Member, readSetup, type Setup, type SetupSources } from '../../domain/compose/setup';
 import { startOptions } from '../../domain/compose/start-options';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
@@ -115,7 +116,17 @@ export async function readNextStart(
     otherInputs: otherInputsOf(patch, after, machine),
     steps: await nextSteps(patch, { before, after }, { engine, compose, found, topology, log }),
   };
-  return { ...completed(next, before), patch: { ...patch, review, result: completed(patch.result, after) } };
+  const atStake = serversAtStake(before, after, survivorsOf(review, before));
+  const result = completed(patch.result, after);
+  return { ...completed(next, before), patch: { ...patch, review, atStake, result } };
+}
+
+/** The running servers that keep their keys through the commands after a patch. */
+function survivorsOf({ steps }: PatchReview, { members }: Setup): Member[] {
+  const emptied = steps.flatMap((step) => step.emptied);
+  return members.filter(
+    ({ node, service }) => node?.answer.kind === 'data' && !emptied.includes(service.name),
+  );
 }
 
 /** @throws Failure if the files no longer define a node's service with the image that its container has */

@@ -6,6 +6,7 @@ import { Linter } from '../../domain/compose/lint/linter';
 import type { Project, ProjectLabels } from '../../domain/compose/read/model';
 import { readProject } from '../../domain/compose/read/project';
 import type { LintRule } from '../../domain/compose/rules';
+import { type ServerAtStake, serversAtStake } from '../../domain/compose/servers-at-stake';
 import type { Log } from '../../domain/model/log';
 import type { Text } from '../../domain/model/text';
 import { text } from '../../domain/model/text';
@@ -96,6 +97,20 @@ export class ProjectLint {
     };
     const careful = this.#linter.attempt(scope, { objection, stopsAtFirst });
     return careful.fix ? careful : { ...careful, refused: { fix, file } };
+  }
+
+  /** The servers whose data a fix may cost, also those of other projects that read its files. */
+  atStakeIn(fix: LintFix): ServerAtStake[] {
+    const { options } = this;
+    const unsaved = (file: string): string | undefined =>
+      fix.files.find(({ path }) => path === file)?.after ?? options.unsaved?.(file);
+    const ofOthers = (this.#neighbors ?? [])
+      .filter(({ inputs }) => fix.files.some(({ path }) => inputs.includes(path)))
+      .flatMap((other) => {
+        const after = readable(() => new ProjectLint(other.choice, { ...options, unsaved })) ?? other;
+        return serversAtStake(other.#linter.setup, after.#linter.setup);
+      });
+    return [...this.#linter.atStakeIn(fix), ...ofOthers];
   }
 
   /** The last file of the first other project that some edited files would harm. */

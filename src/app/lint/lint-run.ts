@@ -7,8 +7,11 @@ import {
   withReasons,
 } from '../../domain/compose/lint/lint-result';
 import { UnknownPath } from '../../domain/compose/read/load';
-import { Failure } from '../../domain/model/failure';
-import { text } from '../../domain/model/text';
+import type { ServerAtStake } from '../../domain/compose/servers-at-stake';
+import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
+import type { OperationContext } from '../../domain/model/operation-context';
+import { type Text, text } from '../../domain/model/text';
+import type { ProjectEngine } from '../compose/keep-data';
 import { writePatch } from '../compose/write-patch';
 import {
   type Found,
@@ -21,11 +24,13 @@ import { type Confirmation, type LintOptions, type ProjectAttempt, ProjectLint }
 
 /** What has become of a project's fix. */
 export type FixOutcome =
-  | { readonly kind: 'planned'; readonly fix: LintFix }
+  | { readonly kind: 'planned'; readonly fix: LintFix; readonly atStake: () => readonly ServerAtStake[] }
   | {
       readonly kind: 'written';
       readonly fix: LintFix;
       readonly confirmation: Exclude<Confirmation['kind'], 'rejected'>;
+      /** A sentence for each backup that was made first, or that the user has done without. */
+      readonly backups: readonly Text[];
     }
   | { readonly kind: 'failed'; readonly fix: LintFix; readonly failure: Failure };
 
@@ -99,27 +104,29 @@ export function planFixes(selection: Selection, options: LintOptions, scope: Run
   const onPatched: LintOptions = { ...options, others, unsaved: (file) => patched.get(file) };
   const projects = run.projects.map((project): JudgedProject => {
     if (!hasFix(project, scope)) return project;
-    const attempt = new ProjectLint(project.choice, onPatched).attempt(scope);
+    const lint = new ProjectLint(project.choice, onPatched);
+    const attempt = lint.attempt(scope);
     const { fix, withheld } = attempt;
     for (const { path, after } of fix?.files ?? []) patched.set(path, after);
     return {
       ...project,
       result: withReasons(project.result, withheld),
-      outcome: fix ? { kind: 'planned', fix } : refusalIn(attempt, scope),
+      outcome: fix ? { kind: 'planned', fix, atStake: () => lint.atStakeIn(fix) } : refusalIn(attempt, scope),
     };
   });
   return { ...run, projects };
 }
 
 /**
- * Plans each fix on what those before it have written.
- * @param signal keeps further fixes from being written
+ * Plans each fix on what those before it have written, and first backs up the data that it could cost.
+ * @param operation its signal keeps further fixes from being written
  * @throws Failure
  */
 export async function fixProjects(
   selection: Selection,
   options: LintOptions,
-  signal: AbortSignal,
+  engine: ProjectEngine,
+  operation: OperationContext,
   scope: RunScope = 'all',
 ): Promise<LintRun> {
   const run = lintProjects(selection, options);
@@ -131,10 +138,12 @@ export async function fixProjects(
       : lint;
   const done = new Map<JudgedProject, Pick<FixAttempt, 'withheld'> & Pick<JudgedProject, 'outcome'>>();
   for (const project of run.projects.filter((one) => hasFix(one, scope))) {
-    if (signal.aborted) break;
+    if (operation.signal.aborted) break;
     const lint = current(project);
     const attempt = lint.attempt(scope);
-    const outcome = attempt.fix ? await write(attempt.fix, lint, signal) : refusalIn(attempt, scope);
+    const outcome = attempt.fix
+      ? await write(attempt.fix, lint, engine, operation)
+      : refusalIn(attempt, scope);
     if (outcome?.kind === 'written') written.push(...outcome.fix.files.map(({ path }) => path));
     done.set(project, { outcome, withheld: attempt.withheld });
   }
@@ -146,14 +155,21 @@ export async function fixProjects(
   return { ...run, projects };
 }
 
-async function write(fix: LintFix, lint: ProjectLint, signal: AbortSignal): Promise<FixOutcome> {
+async function write(
+  fix: LintFix,
+  lint: ProjectLint,
+  engine: ProjectEngine,
+  operation: OperationContext,
+): Promise<FixOutcome> {
   try {
     const confirmation = await lint.confirm(fix);
-    if (signal.aborted) throw new Failure(text('No file was changed.'));
+    throwIfCancelled(operation.signal);
     if (confirmation.kind === 'rejected') throw new Failure(confirmation.objection);
-    await writePatch(fix);
-    return { kind: 'written', fix, confirmation: confirmation.kind };
-  } catch (failure) {
+    const { writeAfterBackups } = await import('../compose/keep-data');
+    const backups = await writeAfterBackups(engine, lint.atStakeIn(fix), operation, () => writePatch(fix));
+    return { kind: 'written', fix, confirmation: confirmation.kind, backups };
+  } catch (error) {
+    const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
     if (!(failure instanceof Failure)) throw failure;
     return { kind: 'failed', fix, failure };
   }

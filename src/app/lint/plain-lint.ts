@@ -1,6 +1,6 @@
 /** A run of the linter as JSON, for the command line and for assistants. */
 import { isAbsolute, relative, sep } from 'node:path';
-import { costsOf } from '../../domain/compose/lint/cautions';
+import { costsOf, losesKeys } from '../../domain/compose/lint/cautions';
 import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
 import { isPartial } from '../../domain/compose/lint/lint-result';
 import { UnreadableFile } from '../../domain/compose/read/limits';
@@ -41,6 +41,8 @@ export interface PlainFix {
   /** With their places before the fix. */
   readonly fixed: readonly PlainProblem[];
   readonly cautions: readonly string[];
+  /** If it was written: a sentence for each backup that was made first, or that the user has done without. */
+  readonly backups?: readonly string[] | undefined;
 }
 
 export interface PlainProject {
@@ -106,6 +108,8 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     fixIsSafe: problem.fixIsSafe,
     withheld: problem.withheld && say(problem.withheld),
   });
+  const backupsOf = (outcome: FixOutcome): readonly Text[] =>
+    outcome.kind === 'written' ? outcome.backups : [];
   const fixOf = (outcome: FixOutcome): PlainFix => ({
     written: outcome.kind === 'written',
     confirmed: outcome.kind === 'written' && outcome.confirmation === 'confirmed',
@@ -114,7 +118,10 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     files: outcome.fix.files.map(({ path }) => pathOf(path)),
     diff: base === undefined ? outcome.fix.diff : diffFrom(outcome.fix, pathOf),
     fixed: outcome.fix.fixed.map(problemOf),
-    cautions: costsOf(outcome.fix).map(say),
+    cautions: costsOf(outcome.fix)
+      .filter((one) => backupsOf(outcome).length === 0 || !losesKeys(one))
+      .map(say),
+    backups: backupsOf(outcome).length > 0 ? backupsOf(outcome).map(say) : undefined,
   });
   const unreadableOf = ({ file, failure }: Unreadable): PlainUnreadable => {
     if (!(failure instanceof UnreadableFile)) return { file: pathOf(file), message: sentence(failure) };

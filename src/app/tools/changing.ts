@@ -27,7 +27,9 @@ export const failOverTool: AssistantTool = changingTool(
         const next = await nextStartAfter(app, opened);
         return [
           outcome,
-          ...(next?.problems.length ? ['', ...nextStartLines(next, topology, translate)] : []),
+          ...(next?.problems.length
+            ? ['', ...(await nextStartLines(app, next, topology, { operation, translate }))]
+            : []),
         ];
       },
     };
@@ -95,7 +97,9 @@ export const repairTool: AssistantTool = changingTool(
           ...result.unchecked,
           ...done.remarks,
           ...done.edits,
-          ...(done.nextStart ? ['', ...nextStartLines(done.nextStart, input.topology, translate)] : []),
+          ...(done.nextStart
+            ? ['', ...(await nextStartLines(app, done.nextStart, input.topology, { operation, translate }))]
+            : []),
         ];
       },
     };

@@ -2,10 +2,11 @@ import { isAbsolute, resolve } from 'node:path';
 import { isLintRule } from '../../domain/compose/rules';
 import { Failure } from '../../domain/model/failure';
 import { text } from '../../domain/model/text';
+import { needsBackup } from '../compose/keep-data';
 import { planFixes } from '../lint/lint-run';
 import { plainLint } from '../lint/plain-lint';
 import { unknownRule } from '../lint/unknown-rule';
-import { maskedPatchNote } from './masked-patch';
+import { maskedPatchNote, withheldPatchNote } from './masked-patch';
 import { type AssistantTool, readingTool } from './tool';
 
 const invalid = (why: string): Failure => new Failure(text('The input of the tool is not valid'), { why });
@@ -14,7 +15,7 @@ const invalid = (why: string): Failure => new Failure(text('The input of the too
 export const lintTool: AssistantTool = readingTool(
   'lint',
   ({ path }) => text('Reading {0}', path),
-  async (app, { path, files = [], envFiles = [], profiles, ignore = [] }, { translate }) => {
+  async (app, { path, files = [], envFiles = [], profiles, ignore = [] }, { operation, translate }) => {
     // What a project's files name would reach the assistant, wherever on this machine it is.
     if (app.isTrusted?.() === false)
       throw new Failure(text('Compose files are read only in a trusted workspace'));
@@ -29,7 +30,13 @@ export const lintTool: AssistantTool = readingTool(
       profiles: profiles?.length ? profiles : undefined,
     };
     const run = planFixes(selection, { ignore: ignore.filter(isLintRule), log: app.log });
-    const plain = plainLint(run, undefined, translate);
+    const atStake = run.projects.flatMap(({ outcome }) =>
+      outcome?.kind === 'planned' ? outcome.atStake() : [],
+    );
+    // Each patch builds on those before it, so none can be given without the others.
+    const isWithheld = await needsBackup(app, atStake, operation);
+    const projects = run.projects.map((one) => (isWithheld ? { ...one, outcome: undefined } : one));
+    const plain = plainLint({ ...run, projects }, undefined, translate);
     const options = {
       '--file': selection.files,
       '--env-file': selection.envFiles,
@@ -40,8 +47,9 @@ export const lintTool: AssistantTool = readingTool(
       values.flatMap((value) => [option, value]),
     );
     const diffs = plain.projects.map(({ fix }) => fix?.diff).join();
+    const command = ['lint', ...selection.paths, ...args, '--fix'];
     return JSON.stringify({
-      note: maskedPatchNote(diffs, ['lint', ...selection.paths, ...args, '--fix']),
+      note: isWithheld ? withheldPatchNote(command) : maskedPatchNote(diffs, command),
       ...plain,
     });
   },

@@ -80,7 +80,7 @@ export const readTool: AssistantTool = readingTool(
     return [
       reportOf(app, diagnosis, translate),
       ...(input.library ? await connectionLines(app, diagnosis.topology, input.library, translate) : []),
-      ...(next ? nextStartLines(next, topology, translate) : []),
+      ...(next ? await nextStartLines(app, next, topology, { operation, translate }) : []),
       ...interruptedDrillNotes(app, id).map((note) => `${render(note, translate)}\n`),
       ...(repairable.length > 0
         ? ['## Repairable with redisTopology_repair, by id', '', ...repairable, '']

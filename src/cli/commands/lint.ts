@@ -3,17 +3,19 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Selection } from '../../app/lint/find-projects';
 import { fixProjects, type LintRun, lintProjects, planFixes, withNextFix } from '../../app/lint/lint-run';
 import { type PlainLint, plainLint } from '../../app/lint/plain-lint';
+import type { Text } from '../../domain/model/text';
 import { setScaleFromEnvironment } from '../../time-limits';
 import { inCommands } from '../advice';
-import { type IgnoreOptions, ignoreOption } from '../arguments/rule-option';
+import { ignoreOption } from '../arguments/rule-option';
 import { exitCodeAfter, FAILED, MISUSED, OK } from '../exit-codes';
 import { GITHUB_FORMAT } from '../formats/github-format';
 import type { CommonOptions } from '../invocation';
 import { diffNotes, lintLines, TEXT_FORMAT } from '../lines/lint-lines';
-import { example, MAX_TIMER_MS, repeated } from '../options';
+import { LintEngine } from '../lint-engine';
+import { ACCEPT_LOSS, example, MAX_TIMER_MS, repeated } from '../options';
 import { Output } from '../output';
 
-interface Options extends IgnoreOptions, Pick<CommonOptions, 'json' | 'verbose' | 'timeout'> {
+interface Options extends CommonOptions {
   readonly file?: readonly string[];
   readonly envFile?: readonly string[];
   readonly profile?: readonly string[];
@@ -37,7 +39,8 @@ export function addCommands(program: Command): void {
     .addOption(
       new Option('--fix-safe', 'correct the errors whose fix can change nothing else').conflicts('fix'),
     )
-    .option('--fix', 'apply all fixes, also those for warnings and those that may cost data')
+    .option('--fix', 'apply all fixes, also those for warnings; data that they may cost is backed up first')
+    .option(...ACCEPT_LOSS)
     .addOption(
       new Option('--diff', 'only print the patch, with passwords masked').conflicts(['fix', 'format']),
     )
@@ -84,8 +87,16 @@ async function lint(selection: Selection, options: Options, out: Output): Promis
   const scope = options.fixSafe ? 'safe' : 'all';
   const signal = isWriting(options) ? interruption(options) : undefined;
   let run: LintRun;
-  if (signal) run = await fixProjects(selection, settings, signal, scope);
-  else run = options.diff ? planFixes(selection, settings, scope) : lintProjects(selection, settings);
+  if (signal) {
+    const engine = new LintEngine(options, out.log);
+    const operation = { signal, step: (what: Text) => out.step(what), acceptLoss: options.acceptLoss };
+    try {
+      run = await fixProjects(selection, settings, engine, operation, scope);
+    } finally {
+      out.clear();
+      await engine.close();
+    }
+  } else run = options.diff ? planFixes(selection, settings, scope) : lintProjects(selection, settings);
   const hasFailed = run.projects.some(({ outcome }) => outcome?.kind === 'failed');
   if (!options.fix && !options.diff && !hasFailed) run = withNextFix(run);
   const plain = plainLint(run, process.cwd(), inCommands);

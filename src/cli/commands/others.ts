@@ -1,5 +1,8 @@
 // These are loaded together. Each separate import() splits shared code into more files, which slows down every command.
 
+// `lint --fix` needs these only for a backup.
+export { createApplication } from '../application';
+export { readLogin } from '../arguments/password';
 export * as applyCommands from './apply';
 export * as backupCommands from './backup';
 export * as completionCommands from './completion';

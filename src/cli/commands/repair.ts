@@ -126,7 +126,7 @@ async function preview(
   const plain = (finding: Finding) => plainFinding(finding, examined.nodes, inCommands);
   // The servers come first: their repair backs up what the patch would let them overwrite.
   const waits = plans.some(({ finding }) => finding.severity !== 'info');
-  const files = await fileOutcome(nextStart, writes && !waits);
+  const files = await fileOutcome(invocation, nextStart, writes && !waits);
   const shown = plans.map((one) => ({
     finding: plain(one.finding),
     plan: [...one.plan.givesUp.map(say), ...stepLines(shownSteps(one.plan)).map((line) => `  ${say(line)}`)],
@@ -149,7 +149,7 @@ async function repair(
   result: RepairResult,
   writes: boolean,
 ): Promise<boolean> {
-  const files = await fileOutcome(result.nextStart, writes);
+  const files = await fileOutcome(invocation, result.nextStart, writes);
   noteState(invocation, result.examined, call);
   invocation.out.result(
     { ...plainRepair(result, inCommands), ...files.data },

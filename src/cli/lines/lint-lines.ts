@@ -120,7 +120,7 @@ function fixLines(fix: PlainFix, project: Pick<PlainProject, 'files'>): string[]
   return [
     `Changed ${fix.files.join(', ')}.`,
     ...fix.fixed.map(({ message, rule }) => `  Fixed: ${message} [${rule}]`),
-    ...fix.cautions.map((caution) => `  ${SIGNS.warning} ${caution}`),
+    ...[...(fix.backups ?? []), ...fix.cautions].map((caution) => `  ${SIGNS.warning} ${caution}`),
     ...(fix.unconfirmed ? [`  ${SIGNS.off} ${fix.unconfirmed}`] : []),
   ];
 }

@@ -165,12 +165,11 @@ function fixedLines(
 }
 
 /** Ends with the command that makes a patch take effect only if that deletes no data. */
-function effectLines(patch: Patch, name: string): string[] {
+function effectLines(patch: Patch): string[] {
   const steps = patch.review?.steps ?? [];
-  if (steps.some(({ emptied }) => emptied.length > 0))
-    return ['', say(afterPatch(patch)), ...nextCommand('To keep the keys, first run', 'backup', name)];
   const [step, another] = steps;
-  if (!step || another || step.atRisk.length > 0 || patch.result.problems.some(({ losesData }) => losesData))
+  const deletes = patch.backups?.length || (step && step.emptied.length + step.atRisk.length > 0);
+  if (!step || another || deletes || patch.result.problems.some(({ losesData }) => losesData))
     return ['', say(afterPatch(patch))];
   return [
     '',
@@ -206,7 +205,7 @@ function ending(
 ): string[] {
   const { next, written, failure } = files;
   const state = stateOf(examined, remaining.length > 0, call.name);
-  if (written) return [...state.lines, ...effectLines(written, call.name)];
+  if (written) return [...state.lines, ...effectLines(written)];
   if (next?.patch && !failure)
     return [...state.lines, ...nextCommand('To apply it', 'repair', call.name, ...ignoring(call), '--write')];
   const check = remaining.length > 0 ? nextCommand('Afterwards, check again', 'status', call.name) : [];

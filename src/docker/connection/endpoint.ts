@@ -214,6 +214,20 @@ export async function presentSockets(known: readonly KnownSocket[]): Promise<Kno
   return known.filter((_, i) => present[i]);
 }
 
+/**
+ * Whether Compose may have run anything there. An engine that is only stopped still has its volumes: it leaves its socket
+ * behind, or at least its context.
+ */
+export async function hasEngineAt({ source, host }: Endpoint): Promise<boolean> {
+  if (source === BUILT_IN) return false;
+  const path = /^(?:unix|npipe):\/\/(.+)/.exec(host)?.[1];
+  if (path === undefined || source === 'currentContext' || source === 'DOCKER_CONTEXT') return true;
+  return stat(path).then(
+    () => true,
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+  );
+}
+
 async function isSocket(path: string): Promise<boolean> {
   try {
     return (await stat(path)).isSocket();

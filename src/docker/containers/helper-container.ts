@@ -141,6 +141,12 @@ export interface AttachedOptions {
   /** Lets {@link removeUnstarted} find the container. */
   readonly purpose?: string;
   readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
+  /** Existing volumes, and paths on the engine's host. Ignored beside a `volume`. */
+  readonly readOnlyMounts?: readonly {
+    readonly type: 'volume' | 'bind';
+    readonly source: string;
+    readonly target: string;
+  }[];
   /** With labels, the container remains if it exits without being released. That shows that its owner is gone. */
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -295,6 +301,12 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
 
 function describe(options: AttachedOptions) {
   const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
+  const mounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
+    Type: type,
+    Source: source,
+    Target: target,
+    ReadOnly: true,
+  }));
   return {
     ...(name !== undefined && { name }),
     Image: image,
@@ -326,7 +338,7 @@ function describe(options: AttachedOptions) {
             ],
           }
         : // Replaces the volume that the image may declare.
-          { Tmpfs: { [DATA_DIR]: '' } }),
+          { Tmpfs: { [DATA_DIR]: '' }, ...(mounts && { Mounts: mounts }) }),
     },
   };
 }

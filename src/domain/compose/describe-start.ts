@@ -1,7 +1,8 @@
 /** The next start in words, for every front end. */
 import { joinTexts, type Text, text } from '../model/text';
-import { userAction } from '../model/user-actions';
 import type { NextStart, NextStep, Patch, StartProblem } from './next-start';
+
+export const BACKED_UP_FIRST = text('Topology Lab backs that data up before it changes the files.');
 
 /** What qualifies “healthy” and “repaired”; undefined if the next start has no known problem. */
 export function startCaveat(next: NextStart | undefined): Text | undefined {
@@ -50,7 +51,10 @@ export function afterPatch(patch: Patch, commands: 'inline' | 'below' = 'inline'
     steps.length > 0 && isUnsafe ? text('First solve the remaining problems that would lose data.') : [],
     ...steps.map((step) => stepSentences(step, isUnsafe, commands === 'below')),
   ].flat();
-  return joinTexts(sentences, ' ') ?? text('It takes effect at the next start.');
+  const effect = joinTexts(sentences, ' ') ?? text('It takes effect at the next start.');
+  const deletes = steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0);
+  const promise = deletes ? [BACKED_UP_FIRST] : [];
+  return joinTexts([effect, ...(patch.backups ?? promise)], ' ') ?? effect;
 }
 
 function stepSentences(
@@ -74,16 +78,10 @@ function stepSentences(
             emptied.join(', '),
           )
         : text('That deletes the present keys: {0} would come back empty.', emptied.join(', ')),
-      text('To keep them, use {0} first.', userAction('backUp')),
     );
   else if (keepsKeys && !isUnsafe) sentences.push(text('That keeps the keys.'));
   if (atRisk.length > 0)
-    sentences.push(
-      text(
-        'That deletes any data that {0} has saved in its container. To keep it, copy it out with “docker cp” first.',
-        atRisk.join(', '),
-      ),
-    );
+    sentences.push(text('That deletes any data that {0} has saved in its container.', atRisk.join(', ')));
   if (interrupted.length > 0)
     sentences.push(
       text('{0} would be down for a moment, which can start a failover.', interrupted.join(', ')),

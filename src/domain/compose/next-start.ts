@@ -1,6 +1,7 @@
 import type { Place } from '../model/startup/traced';
 import type { Text } from '../model/text';
 import type { LintRule } from './rules';
+import type { ServerAtStake } from './servers-at-stake';
 
 /** What `docker compose down` and `up` would make of a topology, and how to change its files for the better. */
 export interface NextStart {
@@ -77,6 +78,10 @@ export interface Patch {
   readonly dataKeeping: readonly DataKeeping[];
   /** What Compose and the engine add to the plan. Every patch that is offered has it. */
   readonly review?: PatchReview | undefined;
+  /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
+  readonly atStake?: readonly ServerAtStake[];
+  /** Set once it is applied: a sentence for each backup that was made first, or that the user has done without. */
+  readonly backups?: readonly Text[];
 }
 
 export interface PatchReview {

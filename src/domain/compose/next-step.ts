@@ -119,7 +119,7 @@ function effectOn(
     emptied: namesOf(emptied),
     isCopied: hasMaster && emptied.length > 0 && replicas.some((one) => !empty.includes(one)),
     interrupted: canFailOver ? namesOf(affected.filter(({ isMaster }) => isMaster)) : [],
-    keepsKeys: hasMaster && emptied.length === 0 && all.some(({ keys }) => keys > 0),
+    keepsKeys: emptied.length === 0 && all.some(({ isMaster, keys }) => isMaster && keys > 0),
   };
 }
 

@@ -7,7 +7,7 @@ import { text } from '../../domain/model/text';
 import { backupVolume, SAVED_DIR, type Snapshots, shardFolder } from '../../domain/topologies/backup/backup';
 
 /** Does nothing until its input closes. */
-const IDLE_SCRIPT = 'exec cat > /dev/null';
+export const IDLE_SCRIPT = 'exec cat > /dev/null';
 
 interface Mount {
   /** Any image with a shell. */

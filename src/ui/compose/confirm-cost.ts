@@ -1,7 +1,7 @@
 /** Says what a fix costs, before any file is changed. */
 import { window } from 'vscode';
 import { listAllContainers } from '../../docker/containers/containers';
-import { costsOf, needsDown } from '../../domain/compose/lint/cautions';
+import { costsOf, needsDown, withOurBackup } from '../../domain/compose/lint/cautions';
 import type { LintFix } from '../../domain/compose/lint/lint-result';
 import { Cancelled, errorMessage, Failure } from '../../domain/model/failure';
 import type { Text } from '../../domain/model/text';
@@ -10,7 +10,7 @@ import { localize, t } from '../localize';
 
 /** Keys in a volume outlive their container, so only the warning about “down” depends on containers. */
 export async function costsHere(context: CommandContext, fix: LintFix): Promise<Text[]> {
-  const costs = costsOf(fix);
+  const costs = withOurBackup(costsOf(fix));
   const isUnused = costs.some(needsDown) && (await hasNoContainers(context, fix.result.services));
   return isUnused ? costs.filter((one) => !needsDown(one)) : costs;
 }

@@ -95,8 +95,10 @@ test('a finding that the patch is not known to cure stays, without a tick', () =
   expect(afterPatch([]).join('\n')).toMatch(/^▲ Changed compose.yaml\..*✖ n1 has exited/s);
 });
 
-test('if the patch would delete keys, the last command is the backup', () => {
-  expect(afterPatch([exited.id], { emptied: ['master'] }).at(-1)).toMatch(/redis-topology-lab backup shop$/);
+test('if the patch would delete keys, its command stays inside that warning', () => {
+  expect(afterPatch([exited.id], { emptied: ['master'] }).at(-1)).toMatch(
+    /up -d”.* That deletes the present keys/,
+  );
 });
 
 const NO_FILES = { data: {}, writes: false, next: undefined, isDone: true };

@@ -18,13 +18,14 @@ export const BROKEN = replicaOf('127.0.0.1 6379');
 export class Folder {
   readonly path = realpathSync(mkdtempSync(join(tmpdir(), 'lint-')));
 
-  /** No Compose is installed, unless `bin/docker` is among the files. */
+  /** There is no engine. No Compose is installed, unless `bin/docker` is among the files. */
   constructor(files: Record<string, string | Buffer>) {
     onTestFinished(() => {
       vi.unstubAllEnvs();
       rmSync(this.path, { recursive: true, force: true });
     });
     vi.stubEnv('PATH', this.at('bin'));
+    vi.stubEnv('DOCKER_HOST', `unix://${this.at('no-engine.sock')}`);
     vi.stubEnv('GITHUB_WORKSPACE', '');
     for (const [name, content] of Object.entries(files)) {
       mkdirSync(dirname(this.at(name)), { recursive: true });

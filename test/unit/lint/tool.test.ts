@@ -8,7 +8,11 @@ import { BROKEN, Folder, WORKING } from './folder';
 
 /** The application has no engine. */
 async function call(input: object, isTrusted = true): Promise<PlainLint> {
-  const app = { log: silentLog, isTrusted: () => isTrusted } as Application;
+  const app = {
+    log: silentLog,
+    monitor: { hasEngine: async () => false },
+    isTrusted: () => isTrusted,
+  } as Application;
   return JSON.parse(await lintTool.act(app, input, { signal: NEVER, step() {} }, async () => 'leave'));
 }
 

@@ -9,6 +9,7 @@ import { plainValue } from '../change';
 import { keyOf, namesOf, type Problem } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
 import type { Cured } from '../cure';
+import { BACKED_UP_FIRST } from '../describe-start';
 import type { Patch } from '../next-start';
 import { settingOf } from '../read/service-start';
 import { isServer, memberOf, type Setup } from '../setup';
@@ -34,6 +35,12 @@ export function costsOf({ fixed, cautions }: LintFix): Text[] {
     losesKeys(risk) ? cautions.some(losesKeys) : risk.key === SUBNET_RISK.key && cautions.some(needsDown);
   const risks = fixed.flatMap(({ risk }) => (risk && !isSaid(risk) ? [risk] : []));
   return groupBy([...cautions, ...risks], (one) => render(one)).map(([one]) => one);
+}
+
+/** The costs of a fix that we are about to apply ourselves, so that its owner need not make the backup. */
+export function withOurBackup(costs: readonly Text[]): Text[] {
+  const own = costs.map((one) => (one.key === lossOfKeys('').key ? { ...one, key: keysRisk('').key } : one));
+  return costs.some(losesKeys) ? [...own, BACKED_UP_FIRST] : own;
 }
 
 /** Whether a fix costs keys that we know of, or a `down`. The user is asked before such a fix. */

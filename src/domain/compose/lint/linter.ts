@@ -22,6 +22,7 @@ import { UnreadableFile } from '../read/limits';
 import { UnknownPath } from '../read/load';
 import type { Machine, Project, ProjectLabels } from '../read/project';
 import type { LintRule } from '../rules';
+import { type ServerAtStake, serversAtStake } from '../servers-at-stake';
 import { type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
 import { cautionsOf } from './cautions';
 import { checkFiles, type FilesCheck } from './check-files';
@@ -154,6 +155,11 @@ export class Linter {
     };
     this.#fixed.set(fix, setup);
     return fix;
+  }
+
+  /** The servers whose data one of its fixes may cost. */
+  atStakeIn(fix: LintFix): ServerAtStake[] {
+    return serversAtStake(this.setup, this.#fixed.get(fix) ?? this.setup);
   }
 
   /** The project, with the profiles that start what was not checked. */

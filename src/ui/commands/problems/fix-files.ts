@@ -25,6 +25,7 @@ import { inform, type Offer, offerCommand } from '../dialogs/inform';
 import { pickShownTopology } from '../dialogs/pick';
 import { withViewProgress } from '../dialogs/progress';
 import { runCommand } from '../run-command';
+import { backUpAndWrite } from './backups-first';
 
 const ID = 'redisTopologyLab.fixFiles';
 
@@ -130,10 +131,11 @@ async function apply(
 ): Promise<void> {
   if (await askToSave(filesOfStart(next)))
     return fixFilesCommand(context, [topologyId, { agreed: patch.diff }]);
-  await write(context, topologyId, patch);
+  const backups = await backUpAndWrite(context, patch.atStake ?? [], () => writePatch(patch));
+  await showWritten(context, topologyId);
   inform(
     context.log,
-    t('Changed {0}. {1}', fileNames(patch), afterPatch(patch)),
+    t('Changed {0}. {1}', fileNames(patch), afterPatch({ ...patch, backups })),
     ...repairOffers(context, topologyId, filesOfStart(next)),
     {
       title: t('Undo'),
@@ -152,12 +154,12 @@ async function undo(context: CommandContext, topologyId: string, patch: Patch): 
       },
     );
   const files = patch.files.map((file) => ({ ...file, before: file.after, after: file.before }));
-  await write(context, topologyId, { ...patch, review: undefined, files });
+  await writePatch({ files });
+  await showWritten(context, topologyId);
 }
 
-/** On disk, where encodings and line ends stay as they are. An open editor follows, and can undo that. */
-async function write({ nextStarts }: CommandContext, topologyId: string, patch: Patch): Promise<void> {
-  await writePatch(patch);
+/** A patch is written on disk, where encodings and line ends stay as they are. An open editor follows, and can undo that. */
+async function showWritten({ nextStarts }: CommandContext, topologyId: string): Promise<void> {
   await closePreview();
   await nextStarts.refresh(topologyId);
 }

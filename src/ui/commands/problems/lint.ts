@@ -1,4 +1,4 @@
-/** The commands that check and fix a Compose project by its files. None of them needs an engine. */
+/** The commands that check and fix a Compose project by its files. They also work without an engine. */
 import { Uri, window, workspace } from 'vscode';
 import { lintDocument } from '../../../app/lint/lint-document';
 import type { ProjectLint } from '../../../app/lint/lint-project';
@@ -25,6 +25,7 @@ import { joinNames, localize, t } from '../../localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../../remote-window';
 import { inform, offerCommand } from '../dialogs/inform';
 import { pickUnlessSingle } from '../dialogs/quick-pick';
+import { backUpAndWrite } from './backups-first';
 import { fixFilesCommand, repairOffers } from './fix-files';
 
 const STATUS_MS = 8000;
@@ -157,11 +158,17 @@ async function edit(
     now = current(context, file, offered);
   }
   const { project, running, fix, files } = now;
-  await editFiles(files, project.inputs, saving);
+  const atStake = fix ? lintOf(project).atStakeIn(fix) : [];
+  const backups = await backUpAndWrite(context, atStake, async () => {
+    // The user may have typed while the data was being backed up.
+    if (atStake.length > 0) current(context, file, offered);
+    await editFiles(files, project.inputs, saving);
+  });
   tellWhetherSaved(context, files, saving !== undefined);
   if (!fix) return;
   // Without a button, a notification shows only the start of its text.
   const offers = [{ title: t('OK'), run: () => {} }];
+  for (const backup of backups) context.notify(backup, { severity: 'warning', offers });
   if (!isCautioned && !isCostly)
     for (const caution of costsOf(fix)) context.notify(caution, { severity: 'warning', offers });
   const [repair] = running.flatMap(({ topologyId }) => repairOffers(context, topologyId, project.inputs));

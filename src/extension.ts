@@ -22,7 +22,7 @@ import { runCommand } from './ui/commands/run-command';
 import { reportComposeProblems } from './ui/compose/lazy-problems';
 import { NextStarts } from './ui/compose/next-starts';
 import { keepContextKeys } from './ui/context-keys';
-import { endpointToConnect, followDockerContext } from './ui/docker-contexts';
+import { endpointToConnect, engineEndpoint, followDockerContext } from './ui/docker-contexts';
 import { t } from './ui/localize';
 import { engineLogs, NodeLogs, podLogs } from './ui/node-logs';
 import { homesOn, Panels } from './ui/panel/panels';
@@ -166,6 +166,7 @@ export function createSessions(
   const sessions: EngineSessions = new EngineSessions((asked) => {
     const monitor: EngineMonitor = new EngineMonitor({
       endpoint: () => endpointToConnect(asked),
+      chosenEndpoint: () => engineEndpoint(asked),
       log,
       intervalMs: settings.pollIntervalMs,
       discovery: settings.discovery,

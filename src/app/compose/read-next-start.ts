@@ -195,3 +195,6 @@ async function presentNetwork(engine: Engine, name: string, log: Log) {
     return [];
   }
 }
+
+// It needs the same reader of Compose files, and each further import() would split the bundle into more files.
+export { rejoinProject } from './rejoin-project';

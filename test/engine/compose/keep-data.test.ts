@@ -13,7 +13,7 @@ import type { ServerAtStake } from '../../../src/domain/compose/servers-at-stake
 import { Cancelled } from '../../../src/domain/model/failure';
 import { silentLog } from '../../../src/domain/model/log';
 import { type Backup, totalKeys } from '../../../src/domain/topologies/backup/backup';
-import { cli } from '../../fixtures/command-line';
+import { cli, succeed } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -212,4 +212,21 @@ test('the masters of a cluster go into one backup', { tags: ['release'] }, async
   await project.write('compose.yaml', broken);
   await fix(project);
   expect(await backupsOf(project)).toMatchObject([{ shards: [{ keys: 1 }, { keys: 1 }, { keys: 1 }] }]);
+});
+
+test('“repair” takes the name of a project that has fallen into two topologies, if its files join them', async () => {
+  const project = await withOwnKeys();
+  const { prefix } = project;
+  await project.compose('up', '--detach');
+  await project.says('old', 'DBSIZE', /2/);
+  expect(await succeed('ls')).toContain(`${prefix} (old)`);
+  const { stdout } = await cli('repair', prefix, '--write');
+  expect(stdout).toContain('Changed compose.yaml');
+  expect(stdout).not.toContain('keeps the keys');
+  expect(await keysInBackups(project)).toEqual([2]);
+  expect((await cli('status', prefix)).stdout).toContain(project.name('new'));
+  expect(await project.cli('old', 'DBSIZE')).toBe('2');
+
+  await project.write('compose.yaml', composeFile(''));
+  expect((await cli('repair', prefix, '--write')).stderr).toContain(`"${prefix} (old)" with the id`);
 });

@@ -3,6 +3,7 @@ import { expectAsRecorded } from '../../engine/update/recorded-line';
 import { Folder } from '../lint/folder';
 import for160 from './lint-for-1.6.0.json';
 import for170 from './lint-for-1.7.0.json';
+import for180 from './lint-for-1.8.0.json';
 
 /** These fixes can empty a replica, so calling them safe was a wrong result. `--fix` still gives the recorded answers. */
 const WRONGLY_SAFE = ['an error with a safe fix', 'a server in the background, with a safe fix'];
@@ -11,6 +12,7 @@ const WRONGLY_SAFE = ['an error with a safe fix', 'a server in the background, w
 describe.each([
   ['1.6.0', for160],
   ['1.7.0', for170],
+  ['1.8.0', for180],
 ])('a script for %s', (_, projects) => {
   test.each(projects)('that lints $name gets the same exit codes, ids and JSON fields', async (project) => {
     const folder = new Folder(Object.fromEntries(Object.entries(project.files)));

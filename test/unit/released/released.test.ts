@@ -13,6 +13,7 @@ import type * as Api140 from './api-of-1.4.0';
 import type * as Api150 from './api-of-1.5.0';
 import type * as Api160 from './api-of-1.6.0';
 import type * as Api170 from './api-of-1.7.0';
+import type * as Api180 from './api-of-1.8.0';
 import type * as Library110 from './library-of-1.1.0';
 import type * as Library120 from './library-of-1.2.0';
 import type * as Library130 from './library-of-1.3.0';
@@ -20,6 +21,7 @@ import type * as Library140 from './library-of-1.4.0';
 import type * as Library150 from './library-of-1.5.0';
 import type * as Library160 from './library-of-1.6.0';
 import type * as Library170 from './library-of-1.7.0';
+import type * as Library180 from './library-of-1.8.0';
 import { type Manifest, surfaceOf } from './surface';
 
 const current = surfaceOf(readJson<Manifest>('package.json'), await createProgram(), ALL_RULES, LINT_RULES);
@@ -37,6 +39,7 @@ function changedBy(version: string, before: readonly string[]): string[] {
 const of140 = changedBy('1.4.0', linesOf('surface-of-1.3.0'));
 const of150 = changedBy('1.5.0', of140);
 const of160 = changedBy('1.6.0', of150);
+const of170 = changedBy('1.7.0', of160);
 
 describe.each([
   ['1.1.0', linesOf('surface-of-1.1.0')],
@@ -45,7 +48,8 @@ describe.each([
   ['1.4.0', of140],
   ['1.5.0', of150],
   ['1.6.0', of160],
-  ['1.7.0', changedBy('1.7.0', of160)],
+  ['1.7.0', of170],
+  ['1.8.0', changedBy('1.8.0', of170)],
 ])('since %s', (version, released) => {
   test('every released command, setting, task, tool, flag, finding and lint rule still exists', () => {
     expect(released.filter((line) => !isRequirement(line) && !current.includes(line))).toEqual([]);
@@ -79,6 +83,7 @@ expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api140.TopologyLabApi
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api150.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api160.TopologyLabApi>>();
 expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api170.TopologyLabApi>>();
+expectTypeOf<Strict<Api.TopologyLabApi>>().toExtend<Strict<Api180.TopologyLabApi>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library110.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library120.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library130.TestTopology>>();
@@ -86,6 +91,7 @@ expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library140.TestTopo
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library150.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library160.TestTopology>>();
 expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library170.TestTopology>>();
+expectTypeOf<Strict<Library.TestTopology>>().toExtend<Strict<Library180.TestTopology>>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library110.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library120.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library130.startTopology>();
@@ -93,3 +99,4 @@ expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library140.startTop
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library150.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library160.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library170.startTopology>();
+expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library180.startTopology>();

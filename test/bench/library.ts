@@ -9,8 +9,8 @@ import { projectDir } from '../lab/paths';
 import type { Say } from '../lab/say';
 import { checkOut, install } from './release/install';
 
-/** Version 1.7.0. */
-const PEER = process.env.RELEASE_BENCH_COMMIT ?? '2f13f38a';
+/** Version 1.8.0. */
+const PEER = process.env.RELEASE_BENCH_COMMIT ?? '32e77003';
 const RUNS = 3;
 
 interface Times {

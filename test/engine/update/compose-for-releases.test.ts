@@ -6,6 +6,7 @@ import { forRelease, testRows } from '../../fixtures/variants';
 import for150 from './compose-for-1.5.0.json';
 import for160 from './compose-for-1.6.0.json';
 import for170 from './compose-for-1.7.0.json';
+import for180 from './compose-for-1.8.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const COMPOSE = `services:
@@ -26,8 +27,11 @@ testRows<[string, string, readonly Line[], boolean]>([
   forRelease(['1.6.0', 'at once', for160.atOnce, true]),
   forRelease(['1.6.0', 'without its file', for160.withoutFile, false]),
   forRelease(['1.7.0', 'step by step', for170.stepByStep, true]),
-  ['1.7.0', 'at once', for170.atOnce, true],
+  forRelease(['1.7.0', 'at once', for170.atOnce, true]),
   forRelease(['1.7.0', 'without its file', for170.withoutFile, false]),
+  forRelease(['1.8.0', 'step by step', for180.stepByStep, true]),
+  ['1.8.0', 'at once', for180.atOnce, true],
+  forRelease(['1.8.0', 'without its file', for180.withoutFile, false]),
 ])(
   'a script for %s that repairs a Compose project %s gets the same exit codes, ids and JSON fields',
   async (_release, _how, script, hasFile) => {

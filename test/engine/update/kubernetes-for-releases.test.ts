@@ -11,6 +11,7 @@ import { forRelease, testRows } from '../../fixtures/variants';
 import for150 from './kubernetes-for-1.5.0.json';
 import for160 from './kubernetes-for-1.6.0.json';
 import for170 from './kubernetes-for-1.7.0.json';
+import for180 from './kubernetes-for-1.8.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const hand = new ByHand();
@@ -98,7 +99,8 @@ testRows<[string, readonly Line[]]>([
   forRelease(['1.5.0', for150]),
   forRelease(['1.6.0', for160]),
   forRelease(['1.7.0', for170]),
-  ['1.7.0, in brief,', for170.filter(({ brief }) => brief)],
+  forRelease(['1.8.0', for180]),
+  ['1.8.0, in brief,', for180.filter(({ brief }) => brief)],
 ])(
   'a script for %s that reads a namespace gets the same exit codes, ids and JSON fields',
   async (_, script) => {

@@ -15,6 +15,7 @@ import for140 from './script-for-1.4.0.json';
 import for150 from './script-for-1.5.0.json';
 import for160 from './script-for-1.6.0.json';
 import for170 from './script-for-1.7.0.json';
+import for180 from './script-for-1.8.0.json';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
@@ -30,7 +31,8 @@ testRows<[string, readonly Line[]]>([
   forRelease(['1.5.0', for150]),
   forRelease(['1.6.0', for160]),
   forRelease(['1.7.0', for170]),
-  ['1.7.0, in brief,', for170.filter(({ brief }) => brief)],
+  forRelease(['1.8.0', for180]),
+  ['1.8.0, in brief,', for180.filter(({ brief }) => brief)],
 ])(
   'a script for %s gets the same exit codes, and all JSON fields',
   async (_, script) => {

@@ -85,10 +85,26 @@ export async function topologyFor(
   try {
     return await prepareTopology(invocation, recalled ?? wanted);
   } catch (error) {
+    if (error instanceof Failure && wanted && (await rejoin(invocation.app, wanted)))
+      return prepareTopology(invocation, wanted);
     if (!(error instanceof StoppedContainer) || invocation.activity !== 'start' || !wanted) throw error;
     await nameMembers(invocation.app, wanted);
     return prepareTopology(invocation, wanted);
   }
+}
+
+/** Makes the name of a Compose project that has fallen apart stand for all its parts. @returns whether it is one */
+async function rejoin(app: Application, name: string): Promise<boolean> {
+  const { topologies } = app.monitor.store;
+  const [first, ...others] = topologies.filter((one) => one.name.startsWith(`${name} (`));
+  if (!first || others.length === 0 || topologies.some((one) => one.name === name)) return false;
+  const { rejoinProject } = await import('../app/compose/read-next-start');
+  return rejoinProject(app, name, [first, ...others]).catch((error: unknown) => {
+    // The user is told the names of the parts instead.
+    if (!(error instanceof Failure)) throw error;
+    app.log.warn(`the files of ${name}: ${error.message}`);
+    return false;
+  });
 }
 
 async function prepareTopology(
@@ -131,20 +147,6 @@ export function withUrl(command: Command): Command {
     .option('--sni <name>', 'with a URL: the name in the servers’ certificates, if it is not the host');
 }
 
-/** Makes the name of a Compose project that has fallen apart stand for all its parts. @returns whether it is one */
-async function rejoin(app: Application, name: string): Promise<boolean> {
-  const { topologies } = app.monitor.store;
-  const [first, ...others] = topologies.filter((one) => one.name.startsWith(`${name} (`));
-  if (!first || others.length === 0 || topologies.some((one) => one.name === name)) return false;
-  const { rejoinProject } = await import('../app/compose/read-next-start');
-  return rejoinProject(app, name, [first, ...others]).catch((error: unknown) => {
-    // The user is told the names of the parts instead.
-    if (!(error instanceof Failure)) throw error;
-    app.log.warn(`the files of ${name}: ${error.message}`);
-    return false;
-  });
-}
-
 /** Like {@link topologyFor}. A command that does no harm also takes a node for its topology. @returns its name, too */
 async function topologyOrHome(
   command: Command,
@@ -154,9 +156,6 @@ async function topologyOrHome(
   try {
     return [await topologyFor(invocation, wanted), wanted];
   } catch (error) {
-    const takesProject = isReadingCommand(command) || command.name() === 'repair';
-    if (error instanceof Failure && takesProject && wanted && (await rejoin(invocation.app, wanted)))
-      return [await topologyFor(invocation, wanted), wanted];
     if (!(error instanceof NodeInsteadOfTopology) || !isReadingCommand(command)) throw error;
     const [{ name }, another] = error.homes;
     if (another) throw topologyNeeded(error, command, 'instead');

@@ -225,6 +225,8 @@ test('“repair” takes the name of a project that has fallen into two topologi
   expect(stdout).not.toContain('keeps the keys');
   expect(await keysInBackups(project)).toEqual([2]);
   expect((await cli('status', prefix)).stdout).toContain(project.name('new'));
+  expect(await succeed('pause', prefix, project.name('new'))).toContain(project.name('new'));
+  await project.compose('unpause', 'new');
   expect(await project.cli('old', 'DBSIZE')).toBe('2');
 
   await project.write('compose.yaml', composeFile(''));

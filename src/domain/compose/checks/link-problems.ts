@@ -242,7 +242,7 @@ function withCure(
     return {
       ...wrong,
       changes: [],
-      advice: text('It has data of its own. Use {0} first, which backs that up.', userAction('repair')),
+      advice: text('It has data of its own, so repair the running servers first.'),
     };
   const isRight = destination?.member === target;
   if (!context.isLive && wrong.isUncertain && !isRight && !isEvidentMaster(context, link, target))

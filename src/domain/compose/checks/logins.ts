@@ -1,7 +1,6 @@
 /** Whether replicas and sentinels could log in to their master after the next start. */
 import { isKnown, type Word } from '../../model/startup/traced';
 import { text } from '../../model/text';
-import { userAction } from '../../model/user-actions';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { isServer, type Member, type ServerMember } from '../setup';
 import {
@@ -260,7 +259,7 @@ function loginProblem(
           ]
         : [],
       advice: mayLoseData
-        ? text('It has data of its own. Use {0} first, which backs that up.', userAction('repair'))
+        ? text('It has data of its own, so repair the running servers first.')
         : isGuess
           ? text(
               '{0} has no password, and rejects a login. Give it that password, or remove “{1}”.',

@@ -188,7 +188,8 @@ const RELEASES = {
     return { ...app, acts };
   },
   '1.8.0'() {
-    moved = { 'domain/log': 'domain/model/log' };
+    // Its library starts a second process for this module, which would neither see our clock nor die with us.
+    moved = { 'domain/log': 'domain/model/log', 'cli/library': 'cli/library/start-topology' };
     return RELEASES['1.7.0']();
   },
 };

@@ -94,3 +94,24 @@ journey('from Problems to a fixed compose.yaml', 'compose', async ({ workbench, 
   await seeRow(workbench, project.prefix, 'healthy');
   await picture('6-healthy');
 });
+
+journey('a Quick Fix first backs up the keys that it would cost', 'compose-backup', async (me) => {
+  const { workbench, editor, picture } = me;
+  const broken = `${COMPOSE}    volumes: [kept:/data]\nvolumes: {kept: {}}\n`;
+  const files = { 'compose.yaml': broken.replace(' --replicaof localhost 6379', '') };
+  const project = await ComposeProject.start(files, editor.server.profile.workspaceDir);
+  await project.says('replica', 'MSET a 1 b 2', /OK/);
+  await project.compose('down');
+  await project.write('compose.yaml', `name: ${project.prefix}\n${broken}`);
+  await workbench.page.keyboard.press('ControlOrMeta+P');
+  await workbench.quickInput.fill('compose.yaml');
+  await workbench.quickInput.choose('compose.yaml');
+  await workbench.runCommand('Problems: Focus on Problems View');
+
+  await quickFix(workbench, problemRows(workbench, 'master-address'), 'Set “replicaof master 6379”');
+  await workbench.dialog('backs that data up before it changes the files').waitFor();
+  await workbench.answerDialog('Apply this fix?', 'Apply');
+  await workbench.notification(/is in the backup .*: 2 keys/).waitFor();
+  await picture('backed-up');
+  expect(await workbench.editorText()).toContain('--replicaof master 6379');
+});

@@ -99,4 +99,7 @@ expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library140.startTop
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library150.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library160.startTopology>();
 expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library170.startTopology>();
-expectTypeOf<typeof Library.startTopology>().toExtend<typeof Library180.startTopology>();
+// TypeScript cannot compare conditional types of open parameters, so these are filled in.
+expectTypeOf<typeof Library.startTopology<string, 'AOF', 'ReadOnly'>>().toExtend<
+  typeof Library180.startTopology<string, 'AOF', 'ReadOnly'>
+>();

@@ -140,6 +140,7 @@ test('a cluster whose nodes publish 6379 under other numbers needs its bus ports
   expect(code).toBe(0);
   expect(stdout.split('\n')[0]).toContain('clients on this machine cannot connect');
   expect(stdout).toContain('Save the data first');
+  expect(stdout.replace(/\s+/g, ' ')).toContain('Only a firewall or TLS');
 
   const natMap = Object.fromEntries(
     Object.entries<string>(clientAccess.cure.addressMap).map(([from, to]) => [

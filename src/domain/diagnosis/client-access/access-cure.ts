@@ -253,7 +253,11 @@ function commonNotes(
         'Only a new container can publish another port, and it starts empty unless its data folder is on a named volume or mounted. Save the data first with {0}, and replace one container at a time.',
         backUp,
       ),
-    ports.some((one) => !one.startsWith(HOST_NAME)) &&
-      text('Other machines can reach these ports too, so set a password or use a firewall.'),
+    lines.includes('cluster-announce-bus-port')
+      ? text(
+          'Other machines can reach these ports too. A password protects only the client ports: whoever reaches a bus port can join the cluster. Only a firewall or TLS (“tls-cluster yes”) protects the bus.',
+        )
+      : ports.some((one) => !one.startsWith(HOST_NAME)) &&
+        text('Other machines can reach these ports too, so set a password or use a firewall.'),
   ].filter((note) => note !== false);
 }

@@ -110,6 +110,7 @@ const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
     /^(src|test\/lab)\/.*\b(kubernetes|pods|addresse[sd]|sources|repair-commands)\b/,
     ['test/kubernetes/', 'test/engine/update/kubernetes'],
   ],
+  [/^src\/known-passwords\.ts$/, pathsOf('secrets/')],
   [/^src\/time-limits\.ts$/, pathsOf('lock/ cli/busy-machine create/engine-away create/routes')],
   // Nearly all tests use these, so a few folders that use most of them stand for the rest.
   [/^test\/fixtures\/(?!offline\/)/, pathsOf('create/ data-safety/ repair/ backup/')],

@@ -2,7 +2,6 @@ import { cpuUsage, inspectContainer } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { foreignSentinels } from '../domain/diagnosis/findings/sentinel/foreign-sentinels';
 import { errorMessage } from '../domain/model/failure';
-import { parseLog } from '../domain/model/logs/parse-log';
 import type { NodeEvidence, StrandedKeys } from '../domain/model/observed/evidence';
 import { settingsIn } from '../domain/model/observed/evidence';
 import { startsWithIn } from '../domain/model/rules/owners-choice';
@@ -10,6 +9,7 @@ import type { NodeSnapshot } from '../domain/model/snapshot';
 import { sourceCan } from '../domain/model/sources';
 import { containerOf, observedRole, selfPeer, serversBeside } from '../domain/model/topology';
 import { holdsIn } from '../domain/topologies/take-down/records';
+import { maskedEntries } from '../known-passwords';
 import { isMeantAsMaster, mayBeByChoice } from './choice-evidence';
 import { clientEvidence } from './client-evidence';
 import {
@@ -149,7 +149,7 @@ async function podLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise
   const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
   if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
   const output = await tryingFor(node, round)('log', () => outputOf(node.id));
-  return output === undefined ? { isLogUnreadable: true } : logEvidence(node, parseLog(output), []);
+  return output === undefined ? { isLogUnreadable: true } : logEvidence(node, maskedEntries(output), []);
 }
 
 async function containerLogEvidence(
@@ -160,7 +160,7 @@ async function containerLogEvidence(
 ): Promise<Partial<NodeEvidence>> {
   if (!needsLog(node, round.topology)) return {};
   // If the engine could not start the container, the log is from an earlier run.
-  const [startError] = parseLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
+  const [startError] = maskedEntries(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
   if (startError) return { fatalLine: startError.message };
   const trying = tryingFor(node, round);
   const [output, file = []] = await Promise.all([

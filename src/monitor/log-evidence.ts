@@ -6,10 +6,11 @@ import { readFile } from '../docker/files/files';
 import { isRestarting } from '../domain/diagnosis/findings/containers/exits';
 import { missesPeer } from '../domain/diagnosis/findings/sentinel/sentinel-reach';
 import { fatalLine, lastFatalLine, linkErrorLine } from '../domain/model/logs/log-causes';
-import { MAX_LOG_LINES, parseLog } from '../domain/model/logs/parse-log';
+import { MAX_LOG_LINES } from '../domain/model/logs/parse-log';
 import type { LogEntry, NodeEvidence } from '../domain/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { containerOf, masterOf } from '../domain/model/topology';
+import { maskedEntries } from '../known-passwords';
 
 export const hasNoLink = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
@@ -33,7 +34,7 @@ export function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolea
 
 /** The end of a container's output. @throws Failure */
 export const readOutput = async (engine: Engine, node: NodeSnapshot): Promise<LogEntry[]> =>
-  parseLog(await readLogTail(engine, containerOf(node).id, MAX_LOG_LINES));
+  maskedEntries(await readLogTail(engine, containerOf(node).id, MAX_LOG_LINES));
 
 /** The end of the file that a server logs to; empty if it logs to its output. @throws Failure */
 export async function readLogFile(
@@ -47,10 +48,10 @@ export async function readLogFile(
   // The engine hands out only whole files, and readFile refuses large ones.
   if (container?.state === 'running') {
     const { stdout } = await exec(engine, container.id, ['tail', '-n', String(MAX_LOG_LINES), path]);
-    return parseLog(stdout);
+    return maskedEntries(stdout);
   }
   const content = await readFile(engine, container.id, path);
-  return parseLog(content?.toString('utf8') ?? '');
+  return maskedEntries(content?.toString('utf8') ?? '');
 }
 
 /** What a node's output and log file say about its problem. */

@@ -1,4 +1,5 @@
 import { maskSecrets } from '../domain/model/mask';
+import { maskKnownPasswords } from '../known-passwords';
 import { startTimeout } from '../time-limits';
 
 export type Reply = string | number | null | Reply[];
@@ -11,7 +12,8 @@ export class ServerError extends Error {
   override readonly name = 'ServerError';
 
   constructor(message: string) {
-    super(maskSecrets(message));
+    // A server quotes what it was sent. The words before that say which error this is, so they stay as they are.
+    super(maskSecrets(message.replace(/['"`].*/s, maskKnownPasswords)));
   }
 
   /** The first word of a Redis error: NOAUTH, WRONGPASS, LOADING, ERR … */

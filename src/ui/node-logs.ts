@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disposable, type OutputChannel, window } from 'vscode';
+import { learnPasswords } from '../app/logs/node-logs';
 import { followLogs } from '../docker/containers/logs';
 import { errorMessage, Failure } from '../domain/model/failure';
 import type { Log } from '../domain/model/log';
-import { maskSecrets } from '../domain/model/mask';
 import type { NodeSnapshot } from '../domain/model/snapshot';
 import { runnerOf } from '../domain/model/sources';
 import { text } from '../domain/model/text';
 import { containerOf } from '../domain/model/topology';
+import { maskOutput } from '../known-passwords';
 import type { AddressMonitor } from '../monitor/addresses/address-monitor';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import type { Store } from '../monitor/store';
@@ -29,8 +30,10 @@ interface LogSource {
 
 export const engineLogs = (monitor: EngineMonitor): LogSource => ({
   store: monitor.store,
-  follow: async (node, tail, signal, onData) =>
-    followLogs(await monitor.connect(), containerOf(node).id, { tail, signal, onData, onEnd() {} }),
+  async follow(node, tail, signal, onData) {
+    await learnPasswords(monitor, [node]);
+    await followLogs(await monitor.connect(), containerOf(node).id, { tail, signal, onData, onEnd() {} });
+  },
   relist: () => monitor.relist(),
 });
 
@@ -108,7 +111,7 @@ export class NodeLogs implements Disposable {
     try {
       // A server that rejects a line of its configuration prints it in full, passwords included.
       await this.source.follow(node, tail, stop.signal, (lines) =>
-        followed.channel.append(maskSecrets(lines)),
+        followed.channel.append(maskOutput(lines)),
       );
     } catch (error) {
       if (stop.signal.aborted) return;

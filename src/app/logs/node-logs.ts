@@ -1,9 +1,10 @@
 import { followLogs, readLogTail } from '../../docker/containers/logs';
-import { Failure } from '../../domain/model/failure';
-import { maskSecrets } from '../../domain/model/mask';
+import { errorMessage, Failure } from '../../domain/model/failure';
 import type { ContainerNode, NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { hasContainer } from '../../domain/model/topology';
+import { maskOutput } from '../../known-passwords';
+import type { ServerAccess } from '../../monitor/roles';
 import type { Application } from '../application';
 
 /** How many lines of a log are read unless the user says otherwise. */
@@ -24,9 +25,10 @@ export async function readNodeLogs(
 ): Promise<NodeLog[]> {
   const lines = linesToRead(tail);
   const engine = await monitor.connect();
+  await learnPasswords(monitor, nodes);
   const logs: NodeLog[] = [];
   for (const { name, container } of onePerContainer(nodes))
-    logs.push({ node: name, text: maskSecrets(await readLogTail(engine, container.id, lines, signal)) });
+    logs.push({ node: name, text: maskOutput(await readLogTail(engine, container.id, lines, signal)) });
   return logs;
 }
 
@@ -40,12 +42,24 @@ export async function followNodeLogs(
 ): Promise<void> {
   const count = linesToRead(tail);
   const engine = await monitor.connect();
+  await learnPasswords(monitor, nodes);
   await Promise.all(
     onePerContainer(nodes).map(({ name, container }) => {
-      const onData = (lines: string): void => onLog({ node: name, text: maskSecrets(lines) });
+      const onData = (lines: string): void => onLog({ node: name, text: maskOutput(lines) });
       return followLogs(engine, container.id, { tail: count, signal, onData, onEnd() {} });
     }),
   );
+}
+
+/** Reads the nodes' logins, which nothing has needed yet if they are stopped. A log is also shown if that fails. */
+export async function learnPasswords(monitor: ServerAccess, nodes: readonly NodeSnapshot[]): Promise<void> {
+  for (const { id, name } of nodes)
+    try {
+      await monitor.targetTo(id)?.login?.();
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      monitor.log.warn(`the password of ${name} cannot be masked: ${errorMessage(error)}`);
+    }
 }
 
 /** More lines than any log has, and few enough for every engine. */

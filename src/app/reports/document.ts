@@ -1,6 +1,6 @@
-import { maskSecrets } from '../../domain/model/mask';
 import { terminalText } from '../../domain/model/quoting';
 import type { Text } from '../../domain/model/text';
+import { maskOutput } from '../../known-passwords';
 
 /** A report as data, before it is translated and laid out in columns. */
 export interface Document {
@@ -200,7 +200,7 @@ export function cellText(cell: Cell, say: (words: Text) => string): string {
 /** Joins lines, so that text from a server or an engine cannot start a line of its own and be taken for Markdown. */
 const joinLines = (words: string): string => terminalText(words.replace(/\s*[\r\n]+\s*/g, ' '));
 
-const oneLine = (words: string): string => joinLines(maskSecrets(words));
+const oneLine = (words: string): string => joinLines(maskOutput(words));
 
 const indented = (line: string): string => `    ${line}`;
 

@@ -1,8 +1,8 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { shortContainerId } from '../../domain/model/format';
 import { lastRun } from '../../domain/model/logs/last-run';
-import { parseLog } from '../../domain/model/logs/parse-log';
 import { text } from '../../domain/model/text';
+import { maskedEntries } from '../../known-passwords';
 import { type Engine, isBuiltIn, request } from '../engine';
 import { Demultiplexer } from '../exec/demux';
 import { inspectContainer } from './containers';
@@ -103,7 +103,7 @@ export async function exitReport(
 
 /** The end of a server's log without timestamps. Only the warnings (marked #) if there are any. */
 function lastWords(log: string): string {
-  const all = parseLog(log);
+  const all = maskedEntries(log);
   const run = lastRun(all);
   const entries = run.length > 0 ? run : all.slice(-1);
   const warnings = entries.filter(({ level }) => level === 'warning');

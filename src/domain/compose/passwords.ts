@@ -1,5 +1,6 @@
 /** The passwords in a project's files, so that none is shown or copied into another file. */
-import { isSecretName, MASK } from '../model/mask';
+import { isSecretName } from '../model/mask';
+import { isOrdinaryWord, patternFor, valueMask, wordsIn } from '../model/mask-values';
 import { spansOf, type Traced, textOf, untraced, type Word } from '../model/startup/traced';
 import type { Text } from '../model/text';
 import { oncePer } from '../model/util/cache';
@@ -53,53 +54,24 @@ export const passwordsIn = (setup: Setup): Traced[] =>
     .flatMap((member) => passwordsOf(member, setup))
     .filter((chars) => textOf(chars) !== '' && !chars.some(({ isUnknown }) => isUnknown));
 
-/**
- * Whether a password is also an ordinary word of the project, such as the name of a service. Hiding that word wherever
- * it stands would give the password away, so it is hidden only where it stands as a password.
- */
-const isOrdinaryWord = (password: string, setup: Setup): boolean =>
-  /^(yes|no|true|false|2?6379|.{1,2})$/i.test(password) || wordsOf(setup).has(password);
-
 const wordsOf = oncePer(({ members, projects }: Setup): Set<string> => {
   const names = [
     ...members.flatMap(({ service }) => [...service.hostnames, ...service.image.split(/[/:]/)]),
     ...projects.flatMap(({ composeFiles }) => composeFiles.map((file) => file.replace(/.*[\\/]/, ''))),
     ...members.flatMap(({ service }) => service.mounts.map(({ source }) => source.replace(/.*[\\/]/, ''))),
   ];
-  // Parts of names count too: a service “redis-sentinel1” makes “sentinel” an ordinary word.
-  return new Set(names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]));
+  return new Set(wordsIn(names));
 });
 
-/** Matches a password as a whole word, however a URL, Compose, YAML or a shell has escaped it. */
-function patternFor(password: string): string {
-  const doubled = password.replaceAll('$', '$$$$');
-  const spellings = [password, doubled, doubled.replaceAll('$', '$$$$')].flatMap((one) => [
-    one,
-    one.replace(/["\\]/g, '\\$&'),
-    one.replaceAll("'", "''"),
-  ]);
-  const inUrl = password.replace(/[^\w.~-]+/gu, (part) =>
-    [...new TextEncoder().encode(part)].map((byte) => `%${byte.toString(16).toUpperCase()}`).join(''),
-  );
-  const escaped = [...new Set([...spellings, inUrl])]
-    .sort((a, b) => b.length - a.length)
-    .map((one) => one.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
-  // A short password may be part of an innocent word. A long one is not.
-  return password.length < 8 ? String.raw`(?<!\w)(?:${escaped.join('|')})(?!\w)` : escaped.join('|');
-}
-
 /** A function that hides the passwords of these setups by their values, wherever they stand. */
-export function passwordMask(setups: readonly Setup[]): (text: string) => string {
-  const values = setups.flatMap((setup) =>
-    passwordsIn(setup)
-      .map(textOf)
-      .filter((value) => !isOrdinaryWord(value, setup)),
+export const passwordMask = (setups: readonly Setup[]): ((text: string) => string) =>
+  valueMask(
+    setups.flatMap((setup) =>
+      passwordsIn(setup)
+        .map(textOf)
+        .filter((value) => !isOrdinaryWord(value, wordsOf(setup))),
+    ),
   );
-  if (values.length === 0) return (text) => text;
-  const longestFirst = [...new Set(values)].sort((a, b) => b.length - a.length);
-  const pattern = new RegExp(longestFirst.map(patternFor).join('|'), 'g');
-  return (text) => text.replace(pattern, MASK);
-}
 
 export const maskedText = (one: Text, mask: (text: string) => string): Text => ({
   ...one,
@@ -122,6 +94,6 @@ export function copiesPassword(before: Setup, after: Setup): boolean {
     const content = before.machine.read(file) ?? '';
     if (content === after.machine.read(file)) return false;
     if (known.some((one) => one.value === value && one.file === file)) return false;
-    return isOrdinaryWord(value, before) || !new RegExp(patternFor(value)).test(content);
+    return isOrdinaryWord(value, wordsOf(before)) || !new RegExp(patternFor(value)).test(content);
   });
 }

@@ -6,6 +6,7 @@ import { serviceOf } from '../../domain/diagnosis/grouping/compose';
 import type { ContainerAlias, Monitored } from '../../domain/diagnosis/grouping/sighting';
 import type { ConfigSource } from '../../domain/diagnosis/repair/lasting-edits';
 import { usualName } from '../../domain/model/config/directives';
+import { isSecretName } from '../../domain/model/mask';
 import { configString } from '../../domain/model/quoting';
 import type { Login } from '../../domain/model/secrets';
 import type { Persistence } from '../../domain/model/spec';
@@ -13,6 +14,7 @@ import { IMAGES } from '../../domain/model/startup/images';
 import type { KnownServer } from '../../domain/model/startup/read-start';
 import { fileOfCommand, isSentinelCommand, optionLines } from '../../domain/model/startup/server-command';
 import { isKnown, plainWord } from '../../domain/model/startup/traced';
+import { rememberPasswords } from '../../known-passwords';
 import {
   type Configuration,
   type Directive,
@@ -123,6 +125,20 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     ...(Mounts ?? []).flatMap((one) => (one.Type === 'tmpfs' ? one.Destination : [])),
   ];
   const isTmpfs = inMemory.some((path) => posix.resolve('/', path) === inFolder('.'));
+  const directives = directivesIn(content);
+  const login =
+    readConfiguration(`${content}\n${(await read(told.aclFile)) ?? ''}`).login ??
+    (await loginElsewhere(env, read));
+  const aliases = networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]);
+  rememberPasswords(
+    [login?.password, ...passwordsIn(env, directives)],
+    [
+      posix.basename(inspected.Name ?? ''),
+      ...(Config.Image ?? '').split(/[/:]/),
+      ...aliases,
+      ...told.monitors.map(({ name }) => name),
+    ],
+  );
   return {
     isServer,
     several,
@@ -132,7 +148,7 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
       !RestartCount &&
       Date.now() - engine.onOurClock(Date.parse(State.StartedAt)) < STARTING_MS,
     configFile,
-    directives: directivesIn(content),
+    directives,
     source: {
       service: serviceOf({ rawLabels: Config.Labels ?? {} }),
       options,
@@ -141,10 +157,8 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     port,
     otherPort: tls?.alone ? undefined : other,
     expectedPort: port ?? usual,
-    login:
-      readConfiguration(`${content}\n${(await read(told.aclFile)) ?? ''}`).login ??
-      (await loginElsewhere(env, read)),
-    aliases: networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]),
+    login,
+    aliases,
     links: [...(HostConfig?.Links ?? []), ...networks.flatMap((n) => n?.Links ?? [])].map(parseLink),
     joins: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
     monitors: sentinel ? told.monitors : [],
@@ -169,6 +183,18 @@ const runsMore = (command: readonly string[]): boolean =>
       (/\.sh\b/.test(word) && !word.endsWith('docker-entrypoint.sh')) ||
       (/^-\w*c$/.test(command[i - 1] ?? '') && /[;&|`\n]|\$\(/.test(word.replaceAll('\\\n', '').trim())),
   );
+
+/** The passwords in a container's variables and settings. A reference to a variable is none. */
+function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly Directive[]): string[] {
+  const inSettings = directives.flatMap(([name, ...values]) => {
+    if (name === 'user') return values.flatMap((rule) => (rule.startsWith('>') ? rule.slice(1) : []));
+    return isSecretName(name === 'sentinel' ? (values[0] ?? '') : name) ? values.slice(-1) : [];
+  });
+  return [
+    ...[...env].flatMap(([name, value]) => (isSecretName(name) ? value : [])),
+    ...inSettings.filter((value) => !/^\$\{?\w+\}?$/.test(value)),
+  ];
+}
 
 const DATA_PATHS = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
 

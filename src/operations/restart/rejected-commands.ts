@@ -1,8 +1,9 @@
 import { readLogTail } from '../../docker/containers/logs';
 import { Failure } from '../../domain/model/failure';
-import { MAX_LOG_LINES, parseLog } from '../../domain/model/logs/parse-log';
+import { MAX_LOG_LINES } from '../../domain/model/logs/parse-log';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { containerOf } from '../../domain/model/topology';
+import { maskedEntries } from '../../known-passwords';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { infoOf } from '../keys/keyspace';
 
@@ -38,7 +39,7 @@ export async function lastRejected(
   containerId: string = containerOf(node).id,
 ): Promise<string | undefined> {
   const count = await countRejected(monitor, node);
-  const log = parseLog(await readLogTail(await monitor.connect(), containerId, MAX_LOG_LINES));
+  const log = maskedEntries(await readLogTail(await monitor.connect(), containerId, MAX_LOG_LINES));
   const start = log.findLastIndex(({ message }) => /^Server initialized/.test(message));
   const said = log.slice(start + 1).flatMap(({ message }) => REJECTED.exec(message)?.[1] ?? []);
   // The arguments of an unknown command are the user's data, or a password.

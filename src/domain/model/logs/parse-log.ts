@@ -9,15 +9,18 @@ export const MAX_MESSAGE_LENGTH = 600;
 /** Longer lines are dropped: no cause is that long, and cutting them first could leave half a secret unrecognized. */
 const MAX_LINE_LENGTH = 4000;
 
-/** Parses the end of what Redis, Valkey and the entry points of their images write. Accepts any text. */
-export function parseLog(log: string): LogEntry[] {
+/**
+ * Parses the end of what Redis, Valkey and the entry points of their images write. Accepts any text.
+ * @param mask hides further secrets, before a long message is cut
+ */
+export function parseLog(log: string, mask = (message: string): string => message): LogEntry[] {
   const entries = log
     .split('\n')
     .slice(-MAX_LOG_LINES)
     .filter((line) => line.length <= MAX_LINE_LENGTH)
     .map((line) => parseLine(printable(line)))
     .filter(({ message }) => message !== '')
-    .map((entry) => ({ ...entry, message: maskSecrets(maskRejectedLine(entry.message)) }));
+    .map((entry) => ({ ...entry, message: maskSecrets(maskRejectedLine(mask(entry.message))) }));
   return joinFileErrors(entries).map((entry) => ({ ...entry, message: shorten(entry.message) }));
 }
 

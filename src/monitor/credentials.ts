@@ -1,5 +1,6 @@
 import type { Engine } from '../docker/engine';
 import { readFile } from '../docker/files/files';
+import { directivesIn, sentinelLines } from '../domain/model/config/directives';
 import { Failure } from '../domain/model/failure';
 import { type Login, loginAs, ownLogin, type Secrets } from '../domain/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
@@ -8,9 +9,10 @@ import { text } from '../domain/model/text';
 import { containerOf, hasContainer } from '../domain/model/topology';
 import { getOrCreate } from '../domain/model/util/cache';
 import { readUsersFile, USERS_FILE } from '../domain/topologies/create/acl';
-import { DATA_DIR } from '../domain/topologies/create/plan-topology';
+import { DATA_DIR, SENTINEL_CONF } from '../domain/topologies/create/plan-topology';
 import { passwordIn } from '../domain/topologies/create/server-config';
 import { CA_CERTIFICATE } from '../domain/topologies/create/tls';
+import { rememberPasswords } from '../known-passwords';
 import type { TlsIdentity } from '../redis/tls';
 import type { Discovery } from './discovery/discovery';
 import type { Store } from './store';
@@ -82,9 +84,14 @@ export class Credentials {
    */
   async loginFor(engine: Engine, node: NodeSnapshot, topology: TopologySnapshot): Promise<Login | undefined> {
     const ours = this.#ownTopologyOf(node);
-    if (topology.origin !== 'discovered' || ours)
-      return ownLogin(await this.#ownSecrets(engine, ours ?? topology), node.intended);
-    return this.#options.discovery.loginOf(node);
+    const own = ours ?? (topology.origin === 'discovered' ? undefined : topology);
+    if (!own) {
+      const login = await this.#options.discovery.loginOf(node);
+      rememberPasswords([login?.password], namesIn(topology));
+      return login;
+    }
+    const login = ownLogin(await this.#ownSecrets(engine, own), node.intended);
+    return login ?? (own.spec?.auth === 'password' ? storedSentinelLogin(engine, node) : undefined);
   }
 
   /**
@@ -122,7 +129,9 @@ export class Credentials {
   /** @throws Failure if the files cannot be read */
   async #ownSecrets(engine: Engine, topology: TopologySnapshot): Promise<Secrets> {
     if (topology.spec?.auth === 'none') return {};
-    return readOnce(this.#passwords, topology.id, () => readSecrets(engine, topology));
+    const secrets = await readOnce(this.#passwords, topology.id, () => readSecrets(engine, topology));
+    rememberPasswords([secrets.password, ...Object.values(secrets.users ?? {})], namesIn(topology));
+    return secrets;
   }
 
   /** @throws Failure if the topology uses TLS but no node has the certificate */
@@ -136,6 +145,17 @@ export class Credentials {
     const isThis = (n: NodeSnapshot) => n.container?.id === container?.id;
     return this.#options.store.topologies.find((t) => t.origin === 'created' && t.nodes.some(isThis));
   }
+}
+
+const namesIn = ({ name, nodes }: TopologySnapshot): string[] => [name, ...nodes.map((node) => node.name)];
+
+/** For when no data node has a container from which the password could be read. A sentinel accepts the one it sends. */
+async function storedSentinelLogin(engine: Engine, node: NodeSnapshot): Promise<Login | undefined> {
+  if (node.intended !== 'sentinel' || !node.container) return undefined;
+  const conf = await readFile(engine, node.container.id, SENTINEL_CONF);
+  const lines = sentinelLines(directivesIn(conf?.toString('utf8') ?? ''));
+  const password = lines.findLast(({ setting }) => setting === 'sentinel-pass')?.name;
+  return password === undefined ? undefined : ownLogin({ password }, 'sentinel');
 }
 
 /** What is read back from the files of a topology's nodes, once. A reading that fails is not kept. */

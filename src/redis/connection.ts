@@ -18,6 +18,12 @@ import {
 import { SentinelStalls } from './sentinel-stalls';
 import { isForServersOnly, tlsErrorMessage } from './tls';
 
+const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
+  name === 'SENTINEL' && action === 'SET' && rest.includes('auth-pass');
+
+/** A server runs a short pipeline in one go, so these clients can subscribe again only after it. */
+const DISMISS_GUESTS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
+
 /**
  * A plain connection to one server: no retries, no queueing, no redirection. It opens on first use and reopens after it
  * broke. Errors are reported with their cause.
@@ -84,10 +90,20 @@ export class NodeConnection {
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.reply,
   ): Promise<(Reply | ServerError)[]> {
+    const first = commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [DISMISS_GUESTS] : [];
     const client = await this.#open(timeoutMs);
     const pipeline = client.redis.pipeline();
-    for (const [name = '', ...args] of commands) pipeline.call(name, ...args);
-    return this.#answers<Reply>(client, pipeline, timeoutMs);
+    for (const [name = '', ...args] of [...first, ...commands]) pipeline.call(name, ...args);
+    return (await this.#answers<Reply>(client, pipeline, timeoutMs)).slice(first.length);
+  }
+
+  /**
+   * Whether this is a sentinel of ours that would tell a new `auth-pass` to subscribers who have not logged in. Before
+   * Redis 7.0, its event `+set` has the value. No ACL can withhold that event, because Lettuce subscribes to `*`.
+   */
+  async #publishesPassword(): Promise<boolean> {
+    if (!(await this.#target.login?.())?.isOptional) return false;
+    return /^redis_version:6\./m.test(String(await this.run(['INFO', 'server'])));
   }
 
   /**

@@ -4,6 +4,7 @@ import { errorMessage, Failure } from '../domain/model/failure';
 import { OWN_CLIENT_NAME } from '../domain/model/parse/client-list';
 import { configWord } from '../domain/model/quoting';
 import type { Login } from '../domain/model/secrets';
+import { rememberPasswords } from '../known-passwords';
 import { timeLimits } from '../time-limits';
 import {
   type DirectRoute,
@@ -263,12 +264,18 @@ async function greet(redis: Redis, timeoutMs: number): Promise<boolean> {
   }
 }
 
+/** The second is from a server before Redis 6.0, whose AUTH takes no user name. */
+const LACKS_USER = /^(WRONGPASS|ERR wrong number of arguments)/;
+
 async function logIn(redis: Redis, target: Target, timeoutMs: number): Promise<void> {
-  const command = loginCommand(await target.login?.());
+  const login = await target.login?.();
+  const command = loginCommand(login);
   if (!command) return;
+  rememberPasswords([login?.password], [target.name, login?.user ?? '']);
   try {
     await within(timeoutMs, redis.call(...command));
   } catch (error) {
+    if (login?.isOptional && isReplyError(error) && LACKS_USER.test(error.message)) return;
     // A password was configured, perhaps in an environment variable, but the server does not require one.
     if (!WANTS_NONE.test(errorMessage(error))) throw error;
   }

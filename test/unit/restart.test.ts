@@ -28,6 +28,15 @@ test("another image gets its own modules and permissions, and the user's additio
   expect(forImage(changed, 'data', spec, next, old)).toBe(conf);
 });
 
+test('the guests of a sentinel with a password get the rights that another version knows', () => {
+  const spec = { ...defaultSpec('sentinel', 's', 'redis'), auth: 'password' } as const;
+  const [old, next] = [redis(7, 0, '/old.so'), redis(8, 4, '/new.so')];
+  const conf = 'user default on nopass &* -@all +ping\n';
+  const changed = forImage(conf, 'sentinel', spec, old, next);
+  expect(changed).toBe('user default on nopass &* -@all +ping +client|setinfo\n');
+  expect(forImage(changed, 'sentinel', spec, next, old)).toBe(conf);
+});
+
 test('a temporary server gets the address of no other node', () => {
   const conf = [
     'replicaof',

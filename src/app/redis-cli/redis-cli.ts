@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { type ExecStreams, execWithStreams } from '../../docker/exec/exec-streams';
 import { hostInContainer } from '../../domain/model/addresses/addresses';
-import type { Login } from '../../domain/model/secrets';
+import { type Login, SENTINEL_ADMIN } from '../../domain/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { USERS_FILE } from '../../domain/topologies/create/acl';
 import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
@@ -14,7 +14,8 @@ import { runInTurns } from './piped-redirections';
 /**
  * Runs in a container with the node's volume. The password goes from the node's files, which only the server and root can read,
  * into the client's environment: it never appears on a command line or leaves the container. If the topology has users,
- * the client logs in as the administrator. CONFIG REWRITE writes every byte beyond ASCII as a hex escape.
+ * the client logs in as the administrator, as it does on a sentinel with a password.
+ * CONFIG REWRITE writes every byte beyond ASCII as a hex escape.
  */
 const SCRIPT = String.raw`
 user= tls=
@@ -30,9 +31,12 @@ unquote() {
     esac
   done
 }
+setting() { unquote "$(sed -n "s/^$1 //p" "$2" 2>/dev/null | tail -n 1)"; }
 export REDISCLI_AUTH="$(sed -n 's/^admin //p' ${DATA_DIR}/${USERS_FILE} 2>/dev/null)"
 if [ -n "$REDISCLI_AUTH" ]; then user='--user admin'
-else REDISCLI_AUTH="$(unquote "$(sed -n 's/^requirepass //p' "$2" 2>/dev/null | tail -n 1)")"; fi
+elif [ "$(setting 'sentinel sentinel-user' "$2")" = ${SENTINEL_ADMIN} ]; then
+  user='--user ${SENTINEL_ADMIN}' REDISCLI_AUTH="$(setting 'sentinel sentinel-pass' "$2")"
+else REDISCLI_AUTH="$(setting requirepass "$2")"; fi
 [ -n "$REDISCLI_AUTH" ] || unset REDISCLI_AUTH
 [ ! -e ${DATA_DIR}/${CA_CERTIFICATE} ] || tls='--tls --cacert ${DATA_DIR}/${CA_CERTIFICATE}'
 for cli in redis-cli valkey-cli; do

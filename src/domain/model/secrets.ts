@@ -16,6 +16,8 @@ export interface Secrets {
 export interface Login {
   readonly user?: string;
   readonly password: string;
+  /** Set if the server may lack this user, and then lets everyone in: a sentinel that release 1.8 or earlier created. */
+  readonly isOptional?: true;
 }
 
 /**
@@ -39,9 +41,14 @@ export function passwordForSentinels(password: string): string {
   );
 }
 
-/** How this extension logs in to a node it created. Without `auth: 'users'`, sentinels have no password. */
+/** The user who may change the sentinels of a topology with one password. Their default user may only ask them. */
+export const SENTINEL_ADMIN: UserName = 'admin';
+
+/** How this extension logs in to a node it created. */
 export function ownLogin(secrets: Secrets, role: IntendedRole): Login | undefined {
-  return role === 'sentinel' && !secrets.users ? undefined : loginAs(secrets, 'admin');
+  const login = loginAs(secrets, 'admin');
+  if (!login || role !== 'sentinel' || secrets.users) return login;
+  return { user: SENTINEL_ADMIN, password: login.password, isOptional: true };
 }
 
 /** Letters and digits that are easy to tell apart and need no escaping in shells, configuration files and URLs. */

@@ -86,16 +86,15 @@ test('an inner run passes on nothing of the outer topology', async () => {
   expect(stdout).toBe('REDIS_HOST,REDIS_PORT,REDIS_TOPOLOGY,REDIS_URL\n');
 });
 
-test('sentinels without a login that are published to the network get a warning', {
+test('a topology that is published to the network gets a warning only if it has no password', {
   tags: ['release', 'docker'],
 }, async () => {
   const open = ['run', '--publish-on', '0.0.0.0', ...set(SMALL)];
-  expect((await cli(...open, '--auth', 'password', ...PRINT)).stderr).toMatch(
-    /sentinels need no login.*“auth” to “users”/,
-  );
-  expect(await cli(...open, '--auth', 'users', ...PRINT)).toMatchObject({ code: 0, stderr: '' });
+  expect((await cli(...open, ...PRINT)).stderr).toMatch(/Open to the network without a password/);
+  for (const auth of ['password', 'users'])
+    expect(await cli(...open, '--auth', auth, ...PRINT)).toMatchObject({ code: 0, stderr: '' });
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  await (await startTopology({ ...SMALL, publishOn: '0.0.0.0', auth: 'password' })).remove();
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('sentinels need no login'), 'TopologyLabWarning');
+  await (await startTopology({ ...SMALL, publishOn: '0.0.0.0' })).remove();
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('without a password'), 'TopologyLabWarning');
 });

@@ -3,9 +3,10 @@ import { PASSWORD } from '../../../src/domain/diagnosis/repair/repair-plan';
 import type { ServerVersion } from '../../../src/domain/model/images/server-version';
 import { loginAs, ownLogin, randomPassword } from '../../../src/domain/model/secrets';
 import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../src/domain/model/spec';
-import { readUsersFile, usersFile } from '../../../src/domain/topologies/create/acl';
+import { readUsersFile, sentinelPasswordLines, usersFile } from '../../../src/domain/topologies/create/acl';
 import { planTopology } from '../../../src/domain/topologies/create/plan-topology';
 import { dataAuthLines, sentinelAuthLines } from '../../../src/domain/topologies/create/server-config';
+import { exposureWarnings } from '../../../src/domain/topologies/create/spec-summary';
 import { specProblems } from '../../../src/domain/topologies/create/validate-spec';
 import { newUsers } from '../../../src/operations/create/create-topology';
 import { migrateAuth } from '../../../src/operations/migration/migrate-keys';
@@ -99,7 +100,7 @@ test('the file is read as it was written; one that lacks a user is none', () => 
 test('who comes in as whom', () => {
   expect(ownLogin({ users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
   expect(ownLogin({ password: 'x' }, 'master')).toEqual({ password: 'x' });
-  expect(ownLogin({ password: 'x' }, 'sentinel')).toBeUndefined();
+  expect(ownLogin({ password: 'x' }, 'sentinel')).toEqual({ user: 'admin', password: 'x', isOptional: true });
   expect(loginAs({}, 'app')).toBeUndefined();
   expect(migrateAuth({ user: 'admin', password: 'x' })).toEqual(['AUTH2', 'admin', 'x']);
   expect(migrateAuth({ password: 'x' })).toEqual(['AUTH', 'x']);
@@ -147,4 +148,11 @@ test('rights without users are refused', () => {
   expect(
     specProblems(spec('cluster', { appRights: 'full' }), []).filter((p) => p.severity === 'error'),
   ).toEqual([]);
+});
+
+test('sentinels that are too old for users get none, and a warning if they are published', () => {
+  const on = (image: string): Spec => spec('sentinel', { auth: 'password', image });
+  expect(sentinelPasswordLines('x', version('redis', 6, 0))).toEqual([]);
+  expect(exposureWarnings(on('redis:6.0'), '0.0.0.0')).toHaveLength(1);
+  expect(exposureWarnings(on('redis:6.2'), '0.0.0.0')).toEqual([]);
 });

@@ -63,13 +63,13 @@ describe('planTopology', () => {
       }
     }
   });
-  test('a password stands in files of data nodes and nowhere else', () => {
+  test('a password stands in the files of the nodes and nowhere else', () => {
     const made = plan('sentinel', { auth: 'password' }, { password: 'top-secret' });
     const { spec, nodes } = made;
     expect(JSON.stringify(spec)).not.toContain('top-secret');
     for (const n of nodes) {
       const text = n.files.map((f) => f.content).join('');
-      expect(text.includes('top-secret')).toBe(n.role !== 'sentinel');
+      expect(text).toContain('top-secret');
       expect(JSON.stringify({ ...n, files: [] })).not.toContain('top-secret');
     }
   });

@@ -18,7 +18,7 @@ export function redisCliCode(info: ConnectionInfo): string {
   const auth = info.password && `export REDISCLI_AUTH="$${PASSWORD_VARIABLE}"`;
   const tls = info.tls ? ` --tls --cacert "$${CA_VARIABLE}"` : '';
   const cli = `redis-cli${tls}${info.user ? ` --user ${shellWord(info.user)}` : ''}`;
-  // Without users, sentinels require no password and reject one that is sent.
+  // Without users, sentinels answer without a password, and reject one that is sent.
   const atSentinel = info.user ? cli : `REDISCLI_AUTH= redis-cli${tls}`;
   const [first = { host: '127.0.0.1', port: 6379 }] = info.nodes;
   const [sentinel] = info.sentinels;

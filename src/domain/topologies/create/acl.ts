@@ -1,7 +1,7 @@
 import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import type { ServerAccess } from '../../model/observed/evidence';
 import { configString } from '../../model/quoting';
-import { passwordProblem } from '../../model/secrets';
+import { passwordForSentinels, passwordProblem, SENTINEL_ADMIN } from '../../model/secrets';
 import { type AppRights, type Shape, USER_NAMES, type UserName, type UserPasswords } from '../../model/spec';
 
 /**
@@ -85,6 +85,46 @@ export function sentinelUserLines({ server, passwords }: Users): string[] {
     `sentinel sentinel-pass ${passwords.sentinel}`,
   ];
 }
+
+/**
+ * The configuration lines of a sentinel in a topology with one password. Many clients never log in to sentinels, so the
+ * default user stays open, but may only ask. Whoever can change a sentinel, or publish to it, can name another master,
+ * to which the sentinel then sends the password.
+ * @param forSentinels the form of the password that a sentinel can store
+ */
+export function sentinelPasswordLines(
+  password: string,
+  server: ServerVersion,
+  forSentinels: string = passwordForSentinels(password),
+): string[] {
+  if (!sentinelsKnowUsers(server)) return [];
+  const passwords = [...new Set([password, forSentinels])].map((one) => configString(`>${one}`));
+  return [
+    `user default on nopass ${guestRules(server).join(' ')}`,
+    `user ${SENTINEL_ADMIN} on ${passwords.join(' ')} ${EVERYTHING.join(' ')}`,
+    `sentinel sentinel-user ${SENTINEL_ADMIN}`,
+    `sentinel sentinel-pass ${configString(forSentinels)}`,
+  ];
+}
+
+/** Older sentinels exit on those lines. They can only refuse a client everything, or nothing. */
+export const sentinelsKnowUsers = (server: ServerVersion): boolean => atLeast(server, 6, 2);
+
+/** Whether the rules of a sentinel's default user let everyone change it, as up to release 1.8. */
+export const admitsEveryone = (rules: readonly string[]): boolean =>
+  ['on', 'nopass', '+@all'].every((rule) => rules.includes(rule));
+
+/** What a client may do on a sentinel without the password. Redis 6.2 checks even AUTH and HELLO against these rules. */
+const guestRules = (server: ServerVersion): string[] => [
+  ...appAtSentinelRules(server),
+  '+auth',
+  '+hello',
+  '+command',
+  '+sentinel|ckquorum',
+  ...(server.product === 'valkey' && atLeast(server, 8, 0)
+    ? ['get-primary-addr-by-name', 'primary', 'primaries'].map((command) => `+sentinel|${command}`)
+    : []),
+];
 
 const lineWith = (passwords: UserPasswords) => (name: UserName, rules: readonly string[]) =>
   `user ${name} on ${passwordRule(passwords[name])} ${rules.join(' ')}`;

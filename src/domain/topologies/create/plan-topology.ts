@@ -14,6 +14,8 @@ export const DATA_DIR = '/data';
 
 export const DATA_CONF = `${DATA_DIR}/redis.conf`;
 
+export const SENTINEL_CONF = `${DATA_DIR}/sentinel.conf`;
+
 /**
  * File in the first node's volume, written once readiness has been proven; without it a topology is incomplete. It is a
  * file because labels cannot be changed after a container is created.

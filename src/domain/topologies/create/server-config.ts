@@ -4,7 +4,7 @@ import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { configString } from '../../model/quoting';
 import { type Login, passwordForSentinels, type Secrets } from '../../model/secrets';
 import { type Shape, type Spec, USUAL_RIGHTS } from '../../model/spec';
-import { dataUserLines, sentinelUserLines, type Users } from './acl';
+import { dataUserLines, sentinelPasswordLines, sentinelUserLines, type Users } from './acl';
 import { withBusSetting } from './cluster-bus';
 import { formingLines } from './cluster-config';
 import { tlsLines } from './tls';
@@ -105,10 +105,11 @@ export function passwordLines(password: string, shape: Shape): string[] {
   return [...lines, `user default on ${configString(`>${password}`)} >${second} ~* &* +@all`];
 }
 
-/** Who can log in to a sentinel, and how it logs in to other sentinels. Without users, sentinels have no password. */
+/** Who can log in to a sentinel, and how it logs in to other sentinels. */
 export function sentinelAuthLines(spec: Spec, secrets: Secrets, server: ServerVersion): string[] {
   const users = usersOf(spec, secrets, server);
-  return users ? sentinelUserLines(users) : [];
+  if (users) return sentinelUserLines(users);
+  return secrets.password === undefined ? [] : sentinelPasswordLines(secrets.password, server);
 }
 
 function usersOf(spec: Spec, { users }: Secrets, server: ServerVersion): Users | undefined {

@@ -1,5 +1,6 @@
 import { isLoopback } from '../../model/addresses/addresses';
 import { formatDuration } from '../../model/format';
+import { versionInTag } from '../../model/images/version-in-tag';
 import { majorityOf } from '../../model/sizes';
 import type { AbsentMachine, IntendedRole } from '../../model/snapshot';
 import {
@@ -13,6 +14,7 @@ import {
   USUAL_RIGHTS,
 } from '../../model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../model/text';
+import { sentinelsKnowUsers } from './acl';
 import { placeNodes } from './placement';
 import { nodeSpecs } from './plan-topology';
 import { specProblems } from './validate-spec';
@@ -107,15 +109,14 @@ export function specWarnings(spec: Spec, publishOn: string, machines?: readonly 
   return [...specProblems(spec, [], machines).map(({ what }) => what), ...exposureWarnings(spec, publishOn)];
 }
 
-/** What other machines can do without a login. With one password, sentinels have none: many clients would not send it. */
-export function exposureWarnings({ auth, shape }: Spec, publishOn: string): Text[] {
-  if (auth === 'users' || isLoopback(publishOn)) return [];
-  const sentinels = text(
-    'The sentinels need no login, so anyone on the network can reconfigure them. To close them, create the topology with ACL users: set the option “auth” to “users”.',
-  );
+/** What other machines can do without a login. */
+export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
+  if (isLoopback(publishOn)) return [];
+  if (auth === 'none') return [text('Open to the network without a password.')];
+  const server = versionInTag(image);
+  if (shape !== 'sentinel' || !server || sentinelsKnowUsers(server)) return [];
   return [
-    ...(auth === 'none' ? [text('Open to the network without a password.')] : []),
-    ...(shape === 'sentinel' ? [sentinels] : []),
+    text('Anyone on the network can reconfigure these sentinels. To close them, use Redis 6.2 or later.'),
   ];
 }
 

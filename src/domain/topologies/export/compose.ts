@@ -2,7 +2,7 @@ import { removeBundled } from '../../model/config/bundled-modules';
 import { composeString, configString, configWord } from '../../model/quoting';
 import { type Issuer, passwordForSentinels, type Secrets } from '../../model/secrets';
 import type { UserPasswords } from '../../model/spec';
-import { dataUserLines, sentinelUserLines } from '../create/acl';
+import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../create/acl';
 import { busSettingCommand } from '../create/cluster-bus';
 import { passwordLines } from '../create/server-config';
 import { HOLDER_SCRIPT } from '../create/shared-network';
@@ -172,11 +172,17 @@ interface SecretLines {
   readonly sentinel: readonly string[];
 }
 
-function linesOfPassword({ shape, sentinel: { masterName } }: Blueprint, password: string): SecretLines {
+function linesOfPassword(
+  { shape, server, sentinel: { masterName } }: Blueprint,
+  password: string,
+): SecretLines {
   const value = configString(passwordForSentinels(password));
   return {
     data: passwordLines(password, shape),
-    sentinel: [`sentinel auth-pass ${configWord(masterName)} ${value}`],
+    sentinel: [
+      ...sentinelPasswordLines(password, server),
+      `sentinel auth-pass ${configWord(masterName)} ${value}`,
+    ],
   };
 }
 

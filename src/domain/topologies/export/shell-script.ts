@@ -3,7 +3,7 @@ import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { configWord, shellWord } from '../../model/quoting';
 import type { SlotRange } from '../../model/slot-ranges';
 import { type Text, text } from '../../model/text';
-import { dataUserLines, sentinelUserLines } from '../create/acl';
+import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../create/acl';
 import { ALLOW_PLAIN_BUS, busSettingCommand } from '../create/cluster-bus';
 import { HOLDER_SCRIPT } from '../create/shared-network';
 import { CA_CERTIFICATE } from '../create/tls';
@@ -273,7 +273,7 @@ function passwordFromEnvironment({ appRights, shape }: Blueprint, comment: Scrip
   ];
 }
 
-/** Runs a redis-cli command in a node's container. Without users, sentinels have no password. */
+/** Runs a redis-cli command in a node's container. Without users, sentinels answer questions without a login. */
 function cli({ name, port, role }: BlueprintNode, command: string, { appRights, tls }: Blueprint): string {
   const auth = role === 'sentinel' && !appRights ? '' : '-e REDISCLI_AUTH ';
   return `docker exec ${auth}${name} redis-cli ${tlsOptions({ tls })}${appRights ? '--user admin ' : ''}-p ${port} ${command}`;
@@ -287,7 +287,11 @@ function loginLines(
   const masterName = literal(configWord(sentinel.masterName));
   if (!appRights) {
     if (!password) return [];
-    if (role === 'sentinel') return [`sentinel auth-pass ${masterName} $IN_HEX`];
+    if (role === 'sentinel')
+      return [
+        ...sentinelPasswordLines('$IN_CONF', server, '$IN_HEX'),
+        `sentinel auth-pass ${masterName} $IN_HEX`,
+      ];
     const forSentinels = shape === 'sentinel' ? ['user default on ">$IN_CONF" >$IN_HEX ~* &* +@all'] : [];
     return ['requirepass "$IN_CONF"', 'masterauth "$IN_CONF"', ...forSentinels];
   }

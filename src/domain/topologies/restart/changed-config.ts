@@ -1,7 +1,7 @@
 import { withoutBundled } from '../../model/config/bundled-modules';
 import type { ServerVersion } from '../../model/images/server-version';
 import { type Spec, USUAL_RIGHTS } from '../../model/spec';
-import { dataUserLines, sentinelUserLines } from '../create/acl';
+import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../create/acl';
 import { withBusSetting } from '../create/cluster-bus';
 
 /** What a configuration file has to take into account about an image. */
@@ -40,11 +40,15 @@ export function forImage(
 }
 
 /** The words of the `user` lines that a new node would get, without passwords. */
-function ownUsers(kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] {
+const ownUsers = (kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] =>
+  userLines(kind, spec, server)
+    .map((line) => line.split(' '))
+    .filter(([directive]) => directive === 'user');
+
+function userLines(kind: 'data' | 'sentinel', spec: Spec | undefined, server: ServerVersion): string[] {
+  if (spec?.auth === 'password' && kind === 'sentinel') return sentinelPasswordLines('', server);
   if (spec?.auth !== 'users') return [];
   const passwords = { admin: '', app: '', replication: '', sentinel: '' };
   const users = { shape: spec.shape, rights: spec.appRights ?? USUAL_RIGHTS, server, passwords };
-  return (kind === 'data' ? dataUserLines(users) : sentinelUserLines(users))
-    .map((line) => line.split(' '))
-    .filter(([directive]) => directive === 'user');
+  return kind === 'data' ? dataUserLines(users) : sentinelUserLines(users);
 }

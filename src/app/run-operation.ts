@@ -10,6 +10,7 @@ import type { OperationStart, Timelines } from '../monitor/timelines';
 import { refreshTimeSeries } from '../operations/nodes/refresh-time-series';
 import { rest } from '../operations/nodes/wait';
 import { clearEndedWork } from '../operations/removal/ended-work';
+import { closeSentinels } from '../operations/servers/close-sentinels';
 import type { Application } from './application';
 import { TopologyBusy } from './locks/topology-locks';
 import { keepTopology } from './temporary/keep-topology';
@@ -86,6 +87,7 @@ export async function runOperation<O extends OperationContext, T>(
     }
   };
   const told = async (own: O): Promise<T> => {
+    if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
     // Other operations only read, or inject a fault.
     const changesNodes = exclusive === true || startsNodes;
     const result = await (entry
@@ -97,6 +99,7 @@ export async function runOperation<O extends OperationContext, T>(
       throw error;
     });
     if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
+    if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
     return result;
   };
   const announcement = effects && {

@@ -125,30 +125,25 @@ test('the sentinels of an earlier release are closed at the next start, and vote
   await expectClosed(id);
 }, 240_000);
 
-test(
-  'a subscriber without a login does not hear the password that a sentinel of Redis 6.2 is given',
-  {
-    tags: ['release'],
-  },
-  async () => {
-    const password = 'not-for-subscribers';
-    const spec = await fixture.spec('sentinel', 'redis:6.2', {
-      auth: 'password',
-      replicas: 1,
-      sentinels: 1,
-      quorum: 1,
-    });
-    const topology = await fixture.create(spec, { password });
-    const sentinel = node(topology, ({ intended }) => intended === 'sentinel');
-    const guest = guestOn(sentinel);
-    const heard: string[] = [];
-    guest.on('pmessage', (_, channel: string, message: string) => heard.push(`${channel} ${message}`));
-    await guest.psubscribe('*');
-    // A lone sentinel has to monitor the new master from scratch.
-    await succeed('failover', topology.name);
-    expect(heard.join('\n')).toContain('+monitor');
-    expect(heard.join('\n')).not.toContain(password);
-    expect(await succeed('logs', topology.name)).not.toContain(password);
-  },
-  120_000,
-);
+test('a subscriber without a login does not hear the password that a sentinel of Redis 6.2 is given', {
+  tags: ['release'],
+}, async () => {
+  const password = 'not-for-subscribers';
+  const spec = await fixture.spec('sentinel', 'redis:6.2', {
+    auth: 'password',
+    replicas: 1,
+    sentinels: 1,
+    quorum: 1,
+  });
+  const topology = await fixture.create(spec, { password });
+  const sentinel = node(topology, ({ intended }) => intended === 'sentinel');
+  const guest = guestOn(sentinel);
+  const heard: string[] = [];
+  guest.on('pmessage', (_, channel: string, message: string) => heard.push(`${channel} ${message}`));
+  await guest.psubscribe('*');
+  // A lone sentinel has to monitor the new master from scratch.
+  await succeed('failover', topology.name);
+  expect(heard.join('\n')).toContain('+monitor');
+  expect(heard.join('\n')).not.toContain(password);
+  expect(await succeed('logs', topology.name)).not.toContain(password);
+});

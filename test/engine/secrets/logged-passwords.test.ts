@@ -34,8 +34,8 @@ test('a known password is masked in the log and the diagnosis, but not in a repl
   await hand.docker('wait', hand.name('failing'));
   expect(await succeed('logs', name, hand.name('failing'))).toContain('no login with •••');
   for (const command of [['logs'], ['status'], ['status', '--json'], ['diagnose']]) {
-    const { stdout, stderr } = await cli(...command, name);
-    expect(stdout).toContain('failing');
+    const { stdout, stderr } = await cli(...command, hand.name('failing'));
+    expect(stdout).toContain(command[0] === 'logs' ? '•••' : 'failing');
     expect(stdout + stderr, command.join(' ')).not.toMatch(/horse|battery/);
   }
 }, 120_000);

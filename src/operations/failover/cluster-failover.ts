@@ -10,7 +10,7 @@ import { isReached } from '../../domain/model/topology';
 import { type FailoverOutcome, RELEASE } from '../../domain/topologies/failover/failover-plan';
 import { NoReply, ServerError } from '../../redis/reply';
 import { type FailoverNode, readClusterView, roleOf } from '../nodes/node-handle';
-import { NotYet, rest, waitUntil } from '../nodes/wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { provePingsAnswered } from './answered-pings';
 import { pauseUntilSynced, waitUntilNear } from './catch-up';
@@ -34,7 +34,6 @@ export async function failOverCluster(
   everyone: readonly FailoverNode[],
   signal: AbortSignal,
 ): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
-  await untilElectable(to, steps, signal);
   await untilBusConnected(to, master, signal);
   // A broken link to a bystander must not prevent a failover.
   const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
@@ -86,7 +85,6 @@ async function clusterFailover(
     [now, before] = await Promise.all([saysItIs(to), old ? saysItIs(old) : 'slave']);
     if (now === 'master' && before === 'slave') {
       const took = performance.now() - began;
-      rememberElection(to);
       steps.note(text('{0} is master', to.name));
       // Before Redis 7.0, the old master keeps writers waiting for 10 s (redis/redis#9618). If it does not respond, that
       // ends by itself.
@@ -106,7 +104,7 @@ async function clusterFailover(
 
 /**
  * Promotes the replica of a master that is gone. If it was elected a moment ago, it wins with its old epoch (see
- * {@link elected}), and the lost master would get its slots back. So it takes a new one then.
+ * election-wait.ts), and the lost master would get its slots back. So it takes a new one then.
  * @throws Failure, and connection errors
  */
 export async function replaceLostMaster(
@@ -199,33 +197,6 @@ function doubt(
   const stray = view.peers.find((p) => shard.includes(p.id) && p.masterId !== master.myId);
   if (stray) return `${stray.id.slice(0, 8)} does not follow it`;
   return view.state === 'ok' || !whole ? undefined : 'cluster_state fail';
-}
-
-/**
- * When we last had a node elected (performance.now(), ms), by container id. A replica that is elected again too soon
- * counts votes from its previous election and "wins" with its old epoch (cluster_legacy.c, clusterHandleSlaveFailover:
- * failover_auth_sent is only renewed after auth_retry_time). The other nodes overrule it, and the master, which is not
- * told, pauses writes for 5 s. Observed on Redis 8.0.
- */
-const elected = new Map<string, number>();
-
-/** auth_retry_time is twice the election timeout: 2 × max(2 × node timeout, 2 s). Plus a margin; in ms. */
-const quietMs = (nodeTimeoutMs: number) => 2 * Math.max(2 * nodeTimeoutMs, 2000) + 500;
-
-function rememberElection(node: FailoverNode): void {
-  elected.set(node.containerId, performance.now());
-}
-
-/** Waits until a node can be elected again, while clients keep writing. @throws Cancelled, and connection errors */
-async function untilElectable(node: FailoverNode, steps: StepLog, signal: AbortSignal): Promise<void> {
-  const last = elected.get(node.containerId);
-  if (last === undefined) return;
-  const reply = await node.connection.run(['CONFIG', 'GET', 'cluster-node-timeout']);
-  const timeout = Number(Array.isArray(reply) ? reply[1] : 15_000);
-  const wait = last + quietMs(timeout) - performance.now();
-  if (wait <= 0) return;
-  steps.note(text('{0} was elected a moment ago: waiting {1} s', node.name, Math.ceil(wait / 1000)));
-  await rest(wait, signal);
 }
 
 /**

@@ -29,6 +29,7 @@ import { rejoinAsReplicas } from './rejoin-as-replica';
 import { prepareSavingRoles, type SaveRoles } from './save-roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from './sentinel-failover';
 import { makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
+import { untilElectable } from './until-electable';
 
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
 const ELECTED_MS = 15_000;
@@ -56,7 +57,13 @@ export async function promote(
   { isForStart = false, isCompared }: PromoteOptions = {},
 ): Promise<FailoverOutcome> {
   await monitor.connect();
-  const topology = await monitor.query(topologyId);
+  let topology = await monitor.query(topologyId);
+  // Before the plan is final, because the master may return or be replaced during the wait.
+  if (
+    method === 'force' &&
+    (await untilElectable(monitor, topology, planned(topology, nodeId, method), operation, true))
+  )
+    topology = await monitor.query(topologyId);
   const promotion = {
     ...planned(topology, nodeId, method),
     ...(isCompared && { overwrites: [] }),

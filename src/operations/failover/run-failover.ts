@@ -25,6 +25,7 @@ import {
   NotFollowing,
   StepLog,
 } from './switch-roles';
+import { untilElectable } from './until-electable';
 
 /**
  * Fails a master over to a replica without losing an acknowledged write. Returns when the roles have changed, every
@@ -137,6 +138,7 @@ export async function execute(
         return failOverSentinel(context, sentinels, deployment, operation.signal);
       }
       case 'clusterFailover': {
+        await untilElectable(monitor, topology, plan, operation);
         const there = topology.nodes.filter((n) => n.answer.kind === 'data');
         return failOverCluster(context, there.map(nodeRef).map(actor), operation.signal);
       }

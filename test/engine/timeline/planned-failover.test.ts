@@ -41,11 +41,8 @@ describeRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['c
 
     const here = (name: string) => failOver(app, lab.get(id), `${id}/${name}`, work());
     const commandLine = (name: string) => succeed('failover', id, name);
-    // A cluster does not elect a node again within four node timeouts, and one process cannot know what the other did.
-    const elected = new Set<string>();
     for (const run of [commandLine, here, here, commandLine]) {
-      const { name } = node(lab.get(id), (one) => observedRole(one) === 'replica' && !elected.has(one.name));
-      if (shape === 'cluster') elected.add(name);
+      const { name } = replica();
       const earlier = new Set(entries().map((entry) => entry.id));
       const news = () => entries().filter((entry) => !earlier.has(entry.id));
       const requested = Date.now();

@@ -26,6 +26,7 @@ export interface ApplyProposal extends Proposal<Applied> {
   readonly changes: boolean;
   /** What `run` refuses without `acceptLoss`. These are also the first remarks. */
   readonly losses: readonly Text[];
+  readonly avoidLosses: Text | undefined;
 }
 
 /** Plans to make a running topology match a request. @throws CannotChangeInPlace, Failure, Cancelled */
@@ -59,6 +60,7 @@ export async function proposeApply(
     wanted: plan.goal.wanted,
     changes,
     losses: plan.losses,
+    avoidLosses: plan.avoidLosses,
     run: (own) => applyChange(app, change, own),
   };
 }

@@ -7,7 +7,7 @@ import { findNodeByName, observedRole } from '../../domain/model/topology';
 import { stepLines } from '../../domain/topologies/failover/failover-plan';
 import type { AdditionRequest } from '../../domain/topologies/scaling/plan-addition';
 import { planRemoval, type RemovalPlan, type RemovalWay } from '../../domain/topologies/scaling/plan-removal';
-import { checkMoves } from '../../operations/migration/check-moves';
+import { checkInheritance, checkMoves } from '../../operations/migration/check-moves';
 import type { Application } from '../application';
 import { addNodes, planAddition, removeNode } from '../scaling/scaling';
 import { selectNode } from '../select-node';
@@ -117,6 +117,7 @@ export function proposeNodeRemovals(
         if (plan.successor)
           await proposeFailover(app, topology, { node: plan.successor.name }).check?.(operation);
         else if (plan.moves.length > 0) await checkMoves(app.monitor, topology, plan.moves, operation);
+        else await checkInheritance(app.monitor, topology, plan.leavers, operation);
       },
       run: async (operation) => ({ nodes, summary: await removeNode(app, topology, plan, operation) }),
     };

@@ -137,7 +137,7 @@ async function apply(invocation: Invocation, { topology, request }: Change): Pro
     });
   });
   if (options.dryRun) {
-    refuseLoss(operation, proposal.losses, AVOID_MEMORY_LOSS);
+    refuseLoss(operation, proposal.losses, proposal.avoidLosses ?? AVOID_MEMORY_LOSS);
     const plans = proposal.changes ? [plainPlan(proposal)] : [];
     return out.result(
       { dryRun: true, plans, differences: plainDifferences(proposal.differences) },

@@ -1,17 +1,22 @@
 import { Failure } from '../../domain/model/failure';
 import { LossRefused } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
-import { type Text, text } from '../../domain/model/text';
+import { text } from '../../domain/model/text';
 import { type ApplyPlan, allSteps, type SizeStep } from '../../domain/topologies/apply/apply-plan';
 import { planShares } from '../../domain/topologies/apply/plan-size';
+import { chooseMethod } from '../../domain/topologies/migration/migration-method';
 import { movingObstacle, slotsByMaster } from '../../domain/topologies/migration/moves';
+import { AVOID_CARRYING_LOSS } from '../../domain/topologies/migration/plan-carrying';
 import type { AdditionRequest } from '../../domain/topologies/scaling/plan-addition';
 import type { NodeControl } from '../../monitor/roles';
-import { checkMoves } from '../migration/check-moves';
+import { planForMoves } from '../migration/carry-beside-keys';
+import { checkInheritance, checkMoves } from '../migration/check-moves';
 import { countMoves, MigrationNodes } from '../migration/migration-node';
-import { lostCompactionRules } from '../migration/time-series-rules';
+import { AVOID_RULE_LOSS, lostCompactionRules } from '../migration/time-series-rules';
 import { explained } from '../nodes/node-handle';
 import { assertAddressesFor } from '../scaling/allocate-addresses';
+
+type SizeLoss = Pick<LossRefused, 'what' | 'next'>;
 
 type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;
 
@@ -25,18 +30,42 @@ export function additionOf(step: AdditionStep): AdditionRequest {
 
 /**
  * Asks now what the steps of a resize would each ask in their turn, when earlier ones have changed the topology already.
- * @returns the losses that moving the slots would cause
+ * @returns the losses that moving slots and removing masters would cause
  * @throws Failure, Cancelled
  */
 export async function checkSize(
   monitor: NodeControl,
   plan: ApplyPlan,
   operation: OperationContext,
-): Promise<Text[]> {
+): Promise<SizeLoss[]> {
   const { topology } = plan;
   const steps = plan.steps.flatMap((step) => (step.kind === 'resize' ? step.steps : []));
   const additions = steps.filter(isAddition).map(additionOf);
   await assertAddressesFor(await monitor.connect(), topology, additions);
+  const leaving = [...plan.steps, ...steps].flatMap((step) => (step.kind === 'remove' ? step.nodes : []));
+  const unaccepted = { ...operation, acceptLoss: false };
+  return [
+    ...(await refusedBy(checkInheritance(monitor, topology, leaving, unaccepted))),
+    ...(await lossesOfMoves(monitor, plan, steps, unaccepted)),
+  ];
+}
+
+const refusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
+  check.then(
+    () => [],
+    (error: unknown) => {
+      if (error instanceof LossRefused) return [error];
+      throw error;
+    },
+  );
+
+async function lossesOfMoves(
+  monitor: NodeControl,
+  plan: ApplyPlan,
+  steps: readonly SizeStep[],
+  operation: OperationContext,
+): Promise<SizeLoss[]> {
+  const { topology } = plan;
   const move = steps.find((step) => step.kind === 'moveSlots');
   // What an interrupted change has left open is closed first.
   if (!move || topology.unfinishedChange) return [];
@@ -50,26 +79,24 @@ export async function checkSize(
   const changesServers = allSteps(plan).some(
     (step) => step.kind === 'restart' || (step.kind === 'configure' && step.values.has('maxmemory')),
   );
-  const added = additions
-    .filter(({ kind }) => kind === 'shard')
+  const added = steps
+    .filter(({ kind }) => kind === 'addShard')
     .map((_, i) => ({ id: `new-${i}`, name: '', slots: [] }));
   const shares = planShares([...slotsByMaster(topology), ...added], move.drained);
   if (shares.kind !== 'move') return [];
   if (added.length === 0 && !changesServers)
-    return checkMoves(monitor, topology, shares.moves, { ...operation, acceptLoss: false }).then(
-      () => [],
-      (error: unknown) => {
-        if (error instanceof LossRefused) return [error.what];
-        throw error;
-      },
-    );
+    return refusedBy(checkMoves(monitor, topology, shares.moves, operation));
   const nodes = new MigrationNodes(monitor, topology);
   try {
-    return await lostCompactionRules(
-      nodes,
-      await countMoves(shares.moves, async (id) => nodes.of(id)),
-      operation.signal,
-    );
+    const counted = await countMoves(shares.moves, async (id) => nodes.of(id));
+    const { method } = chooseMethod(topology, shares.moves);
+    const newIds = added.map(({ id }) => id);
+    const rules = await lostCompactionRules(nodes, counted, operation.signal);
+    const { losses } = await planForMoves(nodes, shares.moves, method, newIds);
+    return [
+      ...rules.map((what) => ({ what, next: AVOID_RULE_LOSS })),
+      ...losses.map((what) => ({ what, next: AVOID_CARRYING_LOSS })),
+    ];
   } catch (error) {
     throw explained(text('{0} could not be checked', topology.name), error);
   } finally {

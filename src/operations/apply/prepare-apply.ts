@@ -42,7 +42,11 @@ export async function prepareApply(
     : await trySettings(monitor, topology, goal.wanted, directives, operation);
   const plan = planApply(await readRunning(monitor, topology, settings), goal, settings);
   const losses = await checkSize(monitor, plan, operation);
-  return { ...plan, losses: [...plan.losses, ...losses] };
+  return {
+    ...plan,
+    losses: [...plan.losses, ...losses.map(({ what }) => what)],
+    avoidLosses: losses[0]?.next,
+  };
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */

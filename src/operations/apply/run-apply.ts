@@ -76,7 +76,7 @@ export async function runApply(
   plan: ApplyPlan,
   operation: OperationContext,
 ): Promise<{ remarks: Text[]; backup: string | undefined }> {
-  refuseLoss(operation, plan.losses, AVOID_MEMORY_LOSS);
+  refuseLoss(operation, plan.losses, plan.avoidLosses ?? AVOID_MEMORY_LOSS);
   throwIfCancelled(operation.signal);
   const record = new ChangeRecord(options.monitor, plan, operation);
   const run: Run = { ...options, plan, record, operation };

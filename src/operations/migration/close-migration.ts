@@ -18,6 +18,8 @@ import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
+import { planForMoves } from './carry-beside-keys';
+import { prepareMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
 import { assertOneDatabase, moveKeyByKey, type SlotTransfer } from './key-by-key';
 import { KeysMissing } from './key-ledger';
@@ -39,7 +41,6 @@ import {
 } from './migration-node';
 import { DEFAULT_BUDGET_MS, slotTransfers } from './move-slots';
 import type { Migrations } from './running-migrations';
-import { demandRoomAndRules } from './time-series-rules';
 
 /**
  * Commands sent by a process that has just died may be executed after the first check (Valkey delays a SETSLOT until
@@ -204,7 +205,7 @@ async function moveOn(
   ways: readonly CountedMove[],
   budgetMs: number,
 ): Promise<number> {
-  await demandRoomAndRules(migration, ways);
+  await prepareMoves(migration, ways, await planForMoves(migration.nodes, ways, 'keyByKey'));
   await assertAcceptWrites(migration.nodes, ways, 'keyByKey');
   return moveKeyByKey(slotTransfers(migration, ways, 'resumed'), { ...migration, budgetMs });
 }
@@ -239,11 +240,12 @@ async function undo(
     slots: rangesOf(slots.map(({ slot }) => slot)),
   }));
   const moved = await countMoves(returning, async (id) => migration.nodes.of(id));
-  await demandRoomAndRules(migration, moved);
+  // The owners still have their own functions and indexes.
+  await prepareMoves(migration, moved, { deliveries: [], losses: [] });
   await assertAcceptWrites(migration.nodes, moved, 'keyByKey');
-  // We finish the migration only to move the slots back. That never justifies evicting keys or losing a compaction rule.
+  // We finish the migration only to move the slots back. That never justifies a loss.
   const finish = async (): Promise<number> => {
-    await demandRoomAndRules(migration, parted, false);
+    await prepareMoves(migration, parted, await planForMoves(migration.nodes, parted, 'keyByKey'), false);
     return moveKeyByKey(slotTransfers(migration, parted, 'resumed'), { ...options, acceptLoss: false });
   };
   let kind: SlotTransfer['kind'] = 'new';
@@ -382,8 +384,16 @@ async function fetchBack(
 async function clearOpenSlots(
   slots: readonly Settle[],
   closed: Set<number>,
-  { nodes, counter }: MigrationContext,
+  migration: MigrationContext,
 ): Promise<void> {
+  const { nodes, counter } = migration;
+  // Whoever moved these slots may have left the functions behind. A source drops them when it hears of losing its last slot.
+  const ways = slots.flatMap(({ owner, ends }) =>
+    ends.flatMap(({ node, kind }) =>
+      kind === 'migrating' && node !== owner ? { from: node, to: owner } : [],
+    ),
+  );
+  await prepareMoves(migration, [], await planForMoves(nodes, ways, 'keyByKey'));
   for (const { slot, owner, ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.

@@ -43,6 +43,7 @@ export interface MigrationContext {
   readonly login: Login | undefined;
   readonly room: MigrationRoom;
   readonly acceptLoss: boolean;
+  readonly step: OperationContext['step'];
 }
 
 interface MigrationSize {
@@ -89,6 +90,7 @@ export function migrate(
         login,
         room,
         acceptLoss,
+        step: (what) => operation.step(what),
       }).catch((error: unknown) => {
         // A canceled migration returns what it has done.
         if (error instanceof Cancelled) return undefined;

@@ -13,6 +13,7 @@ import type { Target } from '../../redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../redis/query-evidence';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
+import type { Server } from '../keys/keyspace';
 import { settleAll } from '../nodes/wait';
 
 /**
@@ -51,6 +52,8 @@ export interface MigrationNode {
   /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
   readonly proveLock: () => Promise<void>;
 }
+
+export const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
 
 /** The part of a {@link MigrationNode} that is known before connecting. */
 type MigrationAddress = Pick<

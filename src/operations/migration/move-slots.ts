@@ -4,17 +4,19 @@ import { countSlots } from '../../domain/model/slot-ranges';
 import { text } from '../../domain/model/text';
 import type { MigrationResult, MoveMethod } from '../../domain/topologies/migration/migration-progress';
 import { type Move, movesProblem } from '../../domain/topologies/migration/moves';
+import type { CarryingPlan } from '../../domain/topologies/migration/plan-carrying';
 import type { NodeControl } from '../../monitor/roles';
 import { searchFaults } from '../nodes/search-faults';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
+import { awaitIndexes, planForMoves } from './carry-beside-keys';
+import { prepareMoves } from './check-moves';
 import { moveKeyByKey, type SlotTransfer } from './key-by-key';
 import { type MigrationContext, migrate } from './migrate';
 import { CircuitBreaker } from './migrate-keys';
 import { type CountedMove, countMoves, keysIn, monitoredOwners } from './migration-node';
 import type { Migrations } from './running-migrations';
 import { safeMethod } from './safe-method';
-import { demandRoomAndRules } from './time-series-rules';
 
 /** Default limit for how long one call may block a source, in ms. */
 export const DEFAULT_BUDGET_MS = 20;
@@ -60,8 +62,9 @@ export async function moveSlots(
     operation,
     async (migration) => {
       if (isForced) migration.counter.remark(why);
-      await demandRoomAndRules(migration, counted);
-      const left = method === 'atomic' ? await moveAtomically(migration, counted) : counted;
+      const carrying = await planForMoves(migration.nodes, moves, method);
+      await prepareMoves(migration, counted, carrying);
+      const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
       const longestMs = left.length > 0 ? await checkAndMoveKeys(migration, left, budgetMs) : undefined;
       moved = migration.counter.moved;
       return longestMs;
@@ -69,6 +72,22 @@ export async function moveSlots(
   );
   const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
   return { ...result, moves: moved, remarks: [...result.remarks, ...faults] };
+}
+
+/** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */
+async function moveWithIndexes(
+  migration: MigrationContext,
+  moves: readonly CountedMove[],
+  { deliveries }: CarryingPlan,
+): Promise<CountedMove[]> {
+  const { nodes, counter, control, step } = migration;
+  const left = await moveAtomically(migration, moves);
+  for (const delivery of deliveries)
+    if (counter.moved.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
+      await awaitIndexes(nodes, delivery, { signal: control.signal, step });
+  // A migration that the servers have aborted may not have brought the indexes.
+  await prepareMoves(migration, [], await planForMoves(nodes, left, 'keyByKey'));
+  return left;
 }
 
 /** @returns the longest time that a source was blocked, in ms. @throws Failure, Cancelled */

@@ -12,7 +12,7 @@ import { timeLimits } from '../../time-limits';
 import { indexesOf } from '../keys/beside-keys';
 import { explained } from '../nodes/node-handle';
 import { writeRefusal } from './accepts-writes';
-import { type CountedMove, MigrationNodes } from './migration-node';
+import { type CountedMove, MigrationNodes, serverOf } from './migration-node';
 
 /**
  * The method for a move. A target with min-replicas-to-write rejects writes as soon as a replica fails, so it gets its
@@ -55,7 +55,7 @@ export async function safeMethod(
 
 /** Whether a source cannot send keys one by one, or has search indexes that would stay behind. */
 async function needsAtomic(nodes: MigrationNodes, moves: readonly CountedMove[]): Promise<boolean> {
-  const indexesOn = (id: string) => indexesOf({ name: nodes.of(id).name, connection: nodes.of(id).control });
+  const indexesOn = (id: string) => indexesOf(serverOf(nodes.of(id)));
   for (const { from, to } of moves) {
     if (await writeRefusal(nodes.of(from), 'source')) return true;
     const needed = await indexesOn(from);

@@ -1,22 +1,23 @@
 import { Failure } from '../../domain/model/failure';
-import { refuseLoss } from '../../domain/model/loss';
-import type { OperationContext } from '../../domain/model/operation-context';
 import { keySlotOfBytes } from '../../domain/model/slots/key-slot';
 import { type Text, text } from '../../domain/model/text';
 import { ServerError } from '../../redis/reply';
 import { loadedModules } from '../backup/modules';
 import { SERIES_TYPE } from '../backup/time-series';
 import { fieldOf, listOf, runIn, type Server, scanKeys, tryIn } from '../keys/keyspace';
-import type { MigrationContext } from './migrate';
 import { printableKey } from './migrate-keys';
-import { type CountedMove, keysIn, type MigrationNode, type MigrationNodes } from './migration-node';
+import {
+  type CountedMove,
+  keysIn,
+  type MigrationNode,
+  type MigrationNodes,
+  serverOf,
+} from './migration-node';
 
 const AT_ONCE = 1000;
 
 /** The replies of TS.INFO for a key that has another type, or is gone since it was listed. */
 const NO_SERIES = /WRONGTYPE|key does not exist|^ASK /;
-
-const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
 
 const hasModule = async (server: Server): Promise<boolean> =>
   (await loadedModules(server)).some(({ name }) => name === 'timeseries');
@@ -84,26 +85,6 @@ async function lostAmong(server: Server, db: number, keys: readonly Buffer[]): P
   return [];
 }
 
-/** Asks about memory and rules at once, because consent to one loss covers both. @throws LossRefused, Failure, Cancelled */
-export async function demandRoomAndRules(
-  migration: MigrationContext,
-  moves: readonly CountedMove[],
-  acceptLoss: boolean = migration.acceptLoss,
-): Promise<void> {
-  const rules = await lostCompactionRules(migration.nodes, moves, migration.control.signal);
-  await migration.room.demand(moves, acceptLoss, rules);
-  refuseLostRules({ acceptLoss }, rules);
-  for (const loss of rules) migration.counter.remark(loss);
-}
-
-/** @throws LossRefused */
-export function refuseLostRules(
-  operation: Pick<OperationContext, 'acceptLoss'>,
-  rules: readonly Text[],
-): void {
-  refuseLoss(
-    operation,
-    rules,
-    text('Leave these slots where they are, or create the rules again afterwards (TS.CREATERULE).'),
-  );
-}
+export const AVOID_RULE_LOSS: Text = text(
+  'Leave these slots where they are, or create the rules again afterwards (TS.CREATERULE).',
+);

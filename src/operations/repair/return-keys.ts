@@ -1,6 +1,7 @@
 import { type Clustered, clusterMasters } from '../../domain/diagnosis/repair/cluster';
 import type { ConflictChoice, ReturnKeysStep } from '../../domain/diagnosis/repair/repair-plan';
 import { Failure, throwIfCancelled } from '../../domain/model/failure';
+import { refuseLoss } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Login } from '../../domain/model/secrets';
 import { eachSlot, slotsInBoth } from '../../domain/model/slot-ranges';
@@ -9,6 +10,7 @@ import { type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import { type BytesReply, ServerError } from '../../redis/reply';
 import { copyWithProtection, hasProtectedKeys, lostProtection } from '../backup/eviction-protection';
+import { carry, planForMoves } from '../migration/carry-beside-keys';
 import { askingOf, sendTo } from '../migration/key-by-key';
 import { awaitGossip } from '../migration/late-gossip';
 import { listKeys } from '../migration/list-keys';
@@ -20,7 +22,7 @@ import {
   MigrationNodes,
   setSlots,
 } from '../migration/migration-node';
-import { lostRulesOfSlot, refuseLostRules } from '../migration/time-series-rules';
+import { AVOID_RULE_LOSS, lostRulesOfSlot } from '../migration/time-series-rules';
 import { seen } from './await-effect';
 import type { RepairContext } from './repair-context';
 
@@ -72,6 +74,8 @@ export async function returnKeys(
     assertNotReplaced(step, topology);
     // An earlier step may have just given these slots to the owner.
     await awaitGossip(owner, from, operation.signal);
+    const carrying = await planForMoves(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
+    const carried = await carry(nodes, carrying, operation);
     const remarks: Text[] = [];
     const note = (why: string): void => {
       remarks[0] ??= lostProtection(owner.name, why);
@@ -87,7 +91,7 @@ export async function returnKeys(
     }
     assertNotReplaced(step, await seen(context, topology.id));
     return {
-      remarks: [...remarks, ...lostRules],
+      remarks: [...carried, ...remarks, ...lostRules],
       conflict: undecided[0] && differs({ source: owner, target: from }, undecided[0]),
     };
   } finally {
@@ -150,7 +154,7 @@ async function returnSlot(returning: Omit<KeyReturn, 'database'>): Promise<void>
     await setSlots(from, [slot], { state: 'importing', peer: owner.clusterId });
     // Only now does the node answer for these keys.
     if (lostRules.length === 0) lostRules.push(...(await lostRulesOfSlot(from, slot)));
-    refuseLostRules(operation, lostRules);
+    refuseLoss(operation, lostRules, AVOID_RULE_LOSS);
     for (const [database, [keys]] of await countByDatabase(from, [slot]))
       if (keys !== 0) await emptySlot({ ...returning, database });
     if (undecided.length > before) return;

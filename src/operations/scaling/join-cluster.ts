@@ -3,9 +3,12 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { ClusterView } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
+import { undisputedLibraries } from '../../domain/topologies/migration/plan-carrying';
 import { type Reply, ServerError } from '../../redis/reply';
 import { linkUp } from '../create/configure-replication';
 import { agreement } from '../create/form-cluster';
+import { librariesOf, listLibraries, loadCommands } from '../keys/beside-keys';
+import { notCopied } from '../migration/carry-beside-keys';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 
@@ -26,11 +29,11 @@ export async function joinCluster(
   masterFor: (replica: NodeHandle) => NodeHandle,
   operation: OperationContext,
 ): Promise<void> {
-  const [old] = present;
-  if (!old) throw new Failure(text('No cluster node is responding'));
+  if (present.length === 0) throw new Failure(text('No cluster node is responding'));
   operation.step(text('Joining the cluster'));
   await meet(present, added, operation.signal);
-  for (const m of added.filter((a) => a.role === 'master')) await copyFunctions(old, m);
+  const masters = present.filter(({ role }) => role === 'master');
+  for (const m of added.filter((a) => a.role === 'master')) await copyFunctions(masters, m);
   const replicas = added.filter((a) => a.role === 'replica');
   await Promise.all(
     replicas.map(async (r) => {
@@ -98,34 +101,22 @@ export async function replicate(replica: NodeHandle, master: NodeHandle): Promis
 const COPY_MS = 30_000;
 
 /**
- * Copies the functions of the other masters to a new one (FUNCTION DUMP and RESTORE). Each master keeps its own copy,
- * and clients call them on whichever master owns their keys. Servers without function support are skipped.
- * @throws Failure when they are rejected; NoRoute, NoReply
+ * Copies the functions of the other masters to a new one. Each master keeps its own copy, and clients call them on
+ * whichever master owns their keys.
+ * @throws Failure when they are rejected; NoRoute, NoReply, ServerError
  */
-async function copyFunctions(from: NodeHandle, to: NodeHandle): Promise<void> {
-  const [libraries, dump] = await from.connection.batchBytes(
-    [
-      ['FUNCTION', 'LIST'],
-      ['FUNCTION', 'DUMP'],
-    ],
-    COPY_MS,
-  );
-  if (Array.isArray(libraries) && libraries.length === 0) return;
-  if (dump instanceof ServerError && /unknown command/i.test(dump.message)) return;
-  const refused = (why: string) =>
-    new Failure(text('The Redis functions of {1} could not be copied to {0}', to.name, from.name), {
-      why,
-      remedies: ['retry', 'showLog'],
-    });
-  if (!Buffer.isBuffer(dump)) throw refused(dump instanceof ServerError ? dump.message : String(dump));
-  // REPLACE, because an interrupted addition may have copied them already.
-  const restore = ['FUNCTION', 'RESTORE', dump, 'REPLACE'];
+async function copyFunctions(masters: readonly NodeHandle[], to: NodeHandle): Promise<void> {
+  const offered = undisputedLibraries((await Promise.all(masters.map(listLibraries))).flat());
+  // An interrupted addition may have copied some already.
+  const present = await librariesOf(to);
+  const loads = loadCommands(offered.filter(({ name }) => !present.has(name)));
+  if (loads.length === 0) return;
   const needed = await replicasNeeded(to);
   const need = (count: number) => ['CONFIG', 'SET', MIN_REPLICAS, String(count)];
   // The new master has no replica yet, and may never get one. It has no slots either, so no client can write meanwhile.
-  const commands = needed > 0 ? [need(0), restore, need(needed)] : [restore];
+  const commands = needed > 0 ? [need(0), ...loads, need(needed)] : loads;
   const refusal = (await to.connection.batchBytes(commands, COPY_MS)).find((r) => r instanceof ServerError);
-  if (refusal) throw refused(refusal.message);
+  if (refusal) throw notCopied(to.name, masters.map(({ name }) => name).join(', '), refusal);
 }
 
 const MIN_REPLICAS = 'min-replicas-to-write';

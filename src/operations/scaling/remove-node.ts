@@ -22,6 +22,7 @@ import { linkUp } from '../create/configure-replication';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { agreement } from '../create/form-cluster';
 import { runFailover } from '../failover/run-failover';
+import { inheritBesideKeys } from '../migration/carry-beside-keys';
 import { moveSlots } from '../migration/move-slots';
 import type { Migrations } from '../migration/running-migrations';
 import {
@@ -79,7 +80,7 @@ export async function removeNode(
     } else if (plan.way !== 'leave') {
       remarks.push(...(await empty(monitor, migrations, topology, plan, operation, options)));
       topology = await fresh(monitor, topologyId);
-    }
+    } else remarks.push(...(await inheritBesideKeys(monitor, topology, plan.leavers, operation, 'copy')));
     throwIfCancelled(operation.signal);
     return [...remarks, ...(await depart(monitor, topology, plan, operation))];
   } catch (error) {
@@ -118,8 +119,12 @@ export async function removeSpareNodes(
     if (topology.shape === 'cluster')
       for (const one of leavers)
         await onceLoaded(operation, () => untilEmptied(monitor, remaining, one, operation.signal));
+    const inherited = await inheritBesideKeys(monitor, topology, leavers, operation, 'copy');
     throwIfCancelled(operation.signal);
-    return await depart(monitor, topology, { node, leavers, quorum: undefined }, operation);
+    return [
+      ...inherited,
+      ...(await depart(monitor, topology, { node, leavers, quorum: undefined }, operation)),
+    ];
   } catch (error) {
     throw explained(text('{0} was not removed', leavers.map(({ name }) => name).join(', ')), error);
   } finally {
@@ -192,8 +197,11 @@ async function empty(
     remarks = moved.remarks;
   }
   await onceLoaded(operation, () => untilEmptied(monitor, topology, plan.node, operation.signal));
+  // Also after a move, during which a client may have loaded a library.
+  const emptied = await monitor.query(topology.id);
+  const inherited = await inheritBesideKeys(monitor, emptied, plan.leavers, operation, 'copy');
   await repointReplicas(monitor, topology.id, plan, operation);
-  return remarks;
+  return [...remarks, ...inherited];
 }
 
 /**

@@ -82,6 +82,8 @@ export interface ApplyPlan {
   readonly steps: readonly ApplyStep[];
   /** What the user has to accept. */
   readonly losses: readonly Text[];
+  /** How to avoid them, unless a higher memory limit would. */
+  readonly avoidLosses?: Text | undefined;
 }
 
 export const allSteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>

@@ -173,27 +173,47 @@ test('in plain replication, a lost machine is named before the Swarm has marked 
   expect(saidOf(whole)).toEqual([]);
 });
 
+const contextless = [{ name: 'c', address: '192.168.0.3', state: 'unreachable' }] as const;
+
+/** The master n0 and its replica n1 are listed. It has a further replica, which has a port like a server's default, or like ours. */
+function withUnlistedReplica(port: number): TopologySnapshot {
+  const { nodes, ...whole } = on('aba', replication());
+  const listed = nodes.slice(0, 2).map((node): NodeSnapshot => {
+    const { answer } = node;
+    if (answer.kind !== 'data' || answer.replication.role !== 'master') return node;
+    const replicas = answer.replication.replicas.map((one, i) => (i === 1 ? { ...one, port } : one));
+    return { ...node, answer: { ...answer, replication: { ...answer.replication, replicas } } };
+  });
+  return { ...whole, nodes: listed, spec: defaultSpec('replication', 't', 'redis:8.0') };
+}
+
 test.each([
-  ['unreachable', false],
-  ['down', true],
-] as const)(
-  'a replica that is not ours, and a machine that is %s: changes are refused: %s',
-  (state, refused) => {
-    const whole = on('aba', replication());
-    const t = {
-      ...whole,
-      nodes: whole.nodes.filter(({ name }) => name !== 'n2'),
-      absentMachines: [{ name: 'c', address: '192.168.0.3', state }],
-      spec: defaultSpec('replication', 't', 'redis:8.0'),
-    };
-    const obstacle = additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
-    expect(obstacle && render(obstacle)).toEqual(
-      refused ? expect.stringContaining('The machine c') : undefined,
-    );
-    if (refused) expect(() => assertStable(t)).toThrow('while c is not responding');
-    else expect(() => assertStable(t)).not.toThrow();
-  },
-);
+  ['is not ours, and a machine is down', 6379, 'down'],
+  ['may be ours, on a machine without a Docker context', 6381, 'unreachable'],
+] as const)('changes are refused beside an unlisted replica that %s', (_, port, state) => {
+  const t = { ...withUnlistedReplica(port), absentMachines: [{ ...contextless[0], state }] };
+  const obstacle = additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
+  expect(obstacle && render(obstacle)).toContain('The machine c');
+  expect(() => assertStable(t)).toThrow('while c is not responding');
+});
+
+test('a machine without a Docker context prevents no change beside a replica that is not ours', () => {
+  const t = { ...withUnlistedReplica(6379), absentMachines: contextless };
+  expect(additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' })).toBeUndefined();
+  expect(() => assertStable(t)).not.toThrow();
+});
+
+test('a sentinel on a machine without a Docker context prevents a change', () => {
+  const whole = {
+    ...watched(),
+    absentMachines: contextless,
+    spec: defaultSpec('sentinel', 't', 'redis:8.0'),
+  };
+  expect(() => assertStable(whole)).not.toThrow();
+  expect(() => assertStable({ ...whole, nodes: whole.nodes.slice(0, -1) })).toThrow(
+    'while c is not responding',
+  );
+});
 
 test('a machine that is back has its nodes started, unless nothing runs anywhere', () => {
   const t = on('abbcca', changed(cluster(), { n1: stopped, n2: stopped }));
@@ -212,4 +232,28 @@ test('an outage whose cause is a machine names it, not its nodes', () => {
     '2 masters are down',
     'The machine b is not responding',
   ]);
+});
+
+test('a machine without a Docker context hides only those stale entries of sentinels that may be on it', () => {
+  function staleWith(replicaPort: number, sentinelPort: number, state: 'down' | 'unreachable'): string[] {
+    const ghost = { ip: '10.0.0.99', runId: 'gone', flags: ['s_down'] };
+    const withGhosts = (node: NodeSnapshot): NodeSnapshot => {
+      if (node.answer.kind !== 'sentinel') return node;
+      const views = node.answer.views.map((view) => ({
+        ...view,
+        replicas: [...view.replicas, { ...ghost, port: replicaPort, linkOk: false, offset: 0 }],
+        otherSentinels: [...view.otherSentinels, { ...ghost, port: sentinelPort, lastHelloMs: 60_000 }],
+      }));
+      return { ...node, answer: { ...node.answer, views } };
+    };
+    const absentMachines = [{ ...contextless[0], state }];
+    const spec = defaultSpec('sentinel', 't', 'redis:8.0');
+    return findingsOf({ ...changed(watched(), { n4: withGhosts }), absentMachines, spec })
+      .map(({ rule }) => rule)
+      .filter((rule) => rule.startsWith('stale-'))
+      .sort();
+  }
+  expect(staleWith(6379, 6382, 'unreachable')).toEqual(['stale-replicas', 'stale-sentinels']);
+  expect(staleWith(6390, 6391, 'unreachable')).toEqual([]);
+  expect(staleWith(6379, 6382, 'down')).toEqual([]);
 });

@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { observedRole } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
-import { machineToWaitFor } from '../create/unseen-machines';
+import { lacksContext, machineToWaitFor } from '../create/unseen-machines';
 import { type NodeChange, pendingNodes } from '../restart/restart-plan';
 import {
   type ApplyPlan,
@@ -79,7 +79,12 @@ export function assertStable(topology: TopologySnapshot): void {
   const silent = nodes.find((node) => !observedRole(node))?.name ?? machineToWaitFor(topology);
   if (silent !== undefined)
     throw new Failure(text('{0} cannot be changed while {1} is not responding', name, silent), {
-      next: text('Use {0}, then try again.', userAction('startAll')),
+      next: lacksContext(topology, silent)
+        ? text(
+            'Nodes of this topology may be on {0}. Create a Docker context for that machine, then try again.',
+            silent,
+          )
+        : text('Use {0}, then try again.', userAction('startAll')),
     });
   const masters = nodes.filter((node) => observedRole(node) === 'master').length;
   if (shape !== 'cluster' && masters !== 1)

@@ -23,6 +23,7 @@ import { isListed } from '../../../model/sources';
 import { type Text, text } from '../../../model/text';
 import { hostOf, isAt, nodeAt, observedRole } from '../../../model/topology';
 import { groupBy } from '../../../model/util/group-by';
+import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS } from '../../links/link';
@@ -272,8 +273,11 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
     }));
 
 /** Whether the peer that a sentinel considers down may still have a container or a pod. Then it is not stale, only down. */
-function exists({ ip, port, runId }: SentinelEntry, { nodes, absentMachines }: TopologySnapshot): boolean {
-  if (absentMachines) return true;
+function exists(peer: SentinelEntry, topology: TopologySnapshot): boolean {
+  const { ip, port, runId } = peer;
+  const { nodes, absentMachines = [] } = topology;
+  if (absentMachines.some(({ name }) => !lacksContext(topology, name) || mayBeOurs(topology, peer)))
+    return true;
   return nodes.some((n) => {
     if (!isListed(n)) return isAt(n, ip, port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod';
     if (n.answer.kind === 'sentinel') return n.answer.myId === runId;

@@ -4,12 +4,13 @@ import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/fail
 import { NEVER } from '../../domain/model/operation-context';
 import { configSignature } from '../../domain/model/parse/cluster-nodes';
 import { nothingChanged } from '../../domain/model/partly-done';
+import { majorityOf } from '../../domain/model/sizes';
 import type { ClusterView } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { isReached } from '../../domain/model/topology';
 import { type FailoverOutcome, RELEASE } from '../../domain/topologies/failover/failover-plan';
 import { NoReply, ServerError } from '../../redis/reply';
-import { type FailoverNode, readClusterView, roleOf } from '../nodes/node-handle';
+import { type FailoverNode, isServerTrouble, readClusterView, roleOf } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { provePingsAnswered } from './answered-pings';
@@ -32,9 +33,11 @@ const VETTED_WITHIN_MS = 250;
 export async function failOverCluster(
   { master, to, others, steps, log, isWritable, vet }: FailoverContext,
   everyone: readonly FailoverNode[],
+  voters: readonly FailoverNode[],
   signal: AbortSignal,
 ): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
   await untilBusConnected(to, master, signal);
+  await untilKnownAsReplica(to, master, voters, signal);
   // A broken link to a bystander must not prevent a failover.
   const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
   for (const line of evidence) log.warn(line);
@@ -221,4 +224,48 @@ async function untilBusConnected(
       next: nothingChanged(text('{0} is still the master.', master.name)),
     },
   );
+}
+
+/**
+ * A master ignores the request of a node that it does not know as its replica, and voters deny it their votes
+ * (cluster_legacy.c, CLUSTERMSG_TYPE_MFSTART). That is so for some seconds after the node was master itself.
+ * @throws Failure, Cancelled, and connection errors
+ */
+async function untilKnownAsReplica(
+  replica: FailoverNode,
+  master: FailoverNode,
+  voters: readonly FailoverNode[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { myId } = await readClusterView(replica);
+  // A broken bystander must not prevent a failover.
+  const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
+    readClusterView(voter).catch((error: unknown) => {
+      if (!isServerTrouble(error)) throw error;
+      return undefined;
+    });
+  let isAnnounced = false;
+  const look = async (): Promise<true | NotYet> => {
+    const [own, ...others] = await Promise.all([
+      readClusterView(master),
+      ...voters.filter(({ name }) => name !== master.name).map(viewOf),
+    ]);
+    const views = [own, ...others.filter((view) => view !== undefined)];
+    const unaware = views.filter(({ peers }) => peers.find(({ id }) => id === myId)?.masterId !== own.myId);
+    const needed = Math.min(
+      views.length,
+      majorityOf(own.peers.filter(({ slots }) => slots.length > 0).length),
+    );
+    if (!unaware.includes(own) && views.length - unaware.length >= needed) return true;
+    if (!isAnnounced) await announceRole(replica, unaware);
+    isAnnounced = true;
+    return new NotYet(
+      `${unaware.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
+    );
+  };
+  await waitUntil(text('{0}: waiting until the masters know it as a replica', replica.name), look, {
+    signal,
+    timeoutMs: GOSSIP_MS,
+    next: nothingChanged(text('{0} is still the master.', master.name)),
+  });
 }

@@ -3,6 +3,7 @@ import { LockLost, type OperationContext } from '../../domain/model/operation-co
 import { nothingChanged } from '../../domain/model/partly-done';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
+import { votingMasters } from '../../domain/model/topology';
 import {
   type FailoverOutcome,
   type NodeRef,
@@ -140,7 +141,8 @@ export async function execute(
       case 'clusterFailover': {
         await untilElectable(monitor, topology, plan, operation);
         const there = topology.nodes.filter((n) => n.answer.kind === 'data');
-        return failOverCluster(context, there.map(nodeRef).map(actor), operation.signal);
+        const voters = votingMasters(topology).map(nodeRef).map(actor);
+        return failOverCluster(context, there.map(nodeRef).map(actor), voters, operation.signal);
       }
     }
   }

@@ -9,6 +9,7 @@ import {
   type Election,
   electionsIn,
   electionWaitMs,
+  FOLLOWS,
   hasCandidateTimer,
   hasVoterTimer,
 } from '../../domain/topologies/failover/election-wait';
@@ -104,7 +105,8 @@ async function readElections(
   const nowMs = Number(parseInfo(String(server)).get('server_time_usec')) / 1000 || Date.now();
   const logged = electionsIn(log, nowMs);
   const hasRequestedVotes = /auth-req_sent:[1-9]/.test(String(cluster));
-  if (!hasRequestedVotes || logged.some(({ isBeforeRestart }) => !isBeforeRestart)) return logged;
+  // A replica that logs elections also logs whom it follows after them.
+  if (!hasRequestedVotes || FOLLOWS.test(log)) return logged;
   // It logs elsewhere or too little. Its election is at least as old as the link to the master that it got afterwards.
   const ageMs = Number(/ age=(\d+)/.exec(String(link))?.[1] ?? 0) * 1000;
   return [...logged, { ageMs, master: undefined, requestAgeMs: ageMs, isBeforeRestart: false }];

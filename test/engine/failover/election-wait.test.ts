@@ -24,6 +24,10 @@ async function shardOn(image: string, extraConfig: string[] = []) {
   const { master, replicas: [a, b] = [] } = topologyStructure(t).shards[0] ?? {};
   if (!master || !a || !b) throw new Error('the shard is incomplete');
   async function elect(node: NodeSnapshot): Promise<void> {
+    const id = String(await fixture.run(node, 'CLUSTER', 'MYID'));
+    const known = async (by: NodeSnapshot) => String(await fixture.run(by, 'CLUSTER', 'NODES'));
+    for (const by of t.nodes)
+      await expect.poll(() => known(by), { timeout: 10_000 }).toMatch(new RegExp(`${id} \\S+ \\S*slave`));
     await fixture.run(node, 'CLUSTER', 'FAILOVER');
     const followers = async () =>
       String(await fixture.run(node, 'INFO', 'replication')).match(/state=online/g);

@@ -46,6 +46,8 @@ test.each([
   ['that of another replica of its master', undefined, [won(4000)], false, 6300],
   ['one for which nobody has voted', undefined, [scheduled(4000)], false, 0],
   ['its own, which it can still use', scheduled(4000), [], false, 0],
+  ['its own, which is not due yet', scheduled(-600), [], false, 600],
+  ['its own, which a forced failover joins', scheduled(-600), [], true, 0],
   ['its own, which has expired unused', scheduled(11_000), [], false, 9300],
   ['its own, which expires before the voters are ready', scheduled(4000), [won(4000)], false, 16_300],
   ['its own, which a forced failover wins again', won(4000), [won(4000)], true, 0],

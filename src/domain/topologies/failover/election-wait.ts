@@ -26,13 +26,16 @@ export interface Election {
 /** Where Docker has added its own time, that is used, because a server logs in its local time zone. */
 const DOCKER_TIME = /^(\d{4}-\d\d-\d\dT\S+) /;
 
+/** The line in which a replica names its master. */
+export const FOLLOWS = /Connecting to (?:MASTER|PRIMARY) ([^\s"]+)/;
+
 /** The elections in a server's log, oldest first. @param nowMs the server's time */
 export function electionsIn(log: string, nowMs: number): Election[] {
   let elections: Election[] = [];
   let master: string | undefined;
   for (const line of log.split('\n')) {
     if (RUN_START.test(line)) elections = elections.map((one) => ({ ...one, isBeforeRestart: true }));
-    master = /Connecting to (?:MASTER|PRIMARY) ([^\s"]+)/.exec(line)?.[1] ?? master;
+    master = FOLLOWS.exec(line)?.[1] ?? master;
     const [, delay] = /Start of election delayed for (\d+)/.exec(line) ?? [];
     const isRequest = line.includes('Starting a failover election');
     const last = elections.at(-1);
@@ -87,6 +90,8 @@ export function electionWaitMs({ own, forMaster, nodeTimeoutMs, isForced }: Elec
   const forVoters = Math.max(0, ...votes.map((ageMs) => 2 * nodeTimeoutMs + MARGIN_MS - ageMs));
   if (!own) return forVoters;
   // A replica that another one was ahead of has not used its election, and still can.
-  if (own.requestAgeMs === undefined && isOpenAfter(forVoters)) return Math.max(forVoters, -own.ageMs);
+  // The server itself waits until that is due, which only matters if a master pauses writes meanwhile.
+  if (own.requestAgeMs === undefined && isOpenAfter(forVoters))
+    return isForced ? forVoters : Math.max(forVoters, -own.ageMs);
   return Math.max(forVoters, 2 * timeoutMs + MARGIN_MS - own.ageMs);
 }

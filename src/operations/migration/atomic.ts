@@ -15,6 +15,7 @@ import type { NodeConnection } from '../../redis/connection';
 import { isLoading, ServerError } from '../../redis/reply';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
+import { carryAgain } from './carry-beside-keys';
 import { HandoverGuard, listJobs } from './handover-guard';
 import { KeysMissing, readRemovals } from './key-ledger';
 import type { MigrationContext } from './migrate';
@@ -96,6 +97,7 @@ async function carryOut(job: AtomicJob, migration: MigrationContext): Promise<Co
   while (left.length > 0) {
     await control.pass();
     if (control.signal.aborted) return [];
+    await carryAgain(migration, left, 'atomic');
     const states = await runChecked(job, left, migration);
     const source = nodes.of(left[0]?.from ?? '');
     const failed = states.find((s) => s.state === 'failed');

@@ -21,6 +21,7 @@ import { ServerError } from '../../redis/reply';
 import { indexesOf, loadCommands, readBesideKeys } from '../keys/beside-keys';
 import { tryIn } from '../keys/keyspace';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import type { MigrationContext } from './migrate';
 import { MigrationNodes, serverOf } from './migration-node';
 
 type Nodes = Pick<MigrationNodes, 'of'>;
@@ -28,6 +29,8 @@ type Nodes = Pick<MigrationNodes, 'of'>;
 type Way = Pick<Move, 'from' | 'to'>;
 
 type Operation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
+
+export type CarryingContext = Pick<MigrationContext, 'nodes' | 'counter' | 'control' | 'step' | 'acceptLoss'>;
 
 /** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). In ms. */
 const INDEXES_MS = 60_000;
@@ -81,6 +84,21 @@ export async function carry(nodes: Nodes, plan: CarryingPlan, operation: Operati
     remarks.push(text('The function libraries {0} were copied from {1} to {2}.', names, from.name, to.name));
   }
   return remarks;
+}
+
+/**
+ * Copies what a client has loaded since a migration began. A source that loses its last slot may become a replica, and
+ * then drops its own libraries.
+ * @throws LossRefused, Failure, Cancelled, and connection errors
+ */
+export async function carryAgain(
+  { nodes, counter, control, step, acceptLoss }: CarryingContext,
+  ways: readonly Way[],
+  method: MoveMethod,
+): Promise<void> {
+  const operation = { signal: control.signal, proveLock: control.proveLock, step, acceptLoss };
+  for (const remark of await carry(nodes, await planForMoves(nodes, ways, method), operation))
+    counter.remark(remark);
 }
 
 export const notCopied = (to: string, from: string, { message }: ServerError): Failure =>

@@ -4,7 +4,7 @@ import { formatBytes } from '../../domain/model/format';
 import { nothingChanged } from '../../domain/model/partly-done';
 import type { Login } from '../../domain/model/secrets';
 import { countSlots } from '../../domain/model/slot-ranges';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { ownSlots } from '../../domain/model/topology';
 import {
@@ -22,6 +22,7 @@ import {
   type Send,
 } from '../backup/eviction-protection';
 import { forEachLimit, settleAll } from '../nodes/wait';
+import { type CarryingContext, carryAgain } from './carry-beside-keys';
 import { SlotTakeover } from './close-slots';
 import type { KeyLedger } from './key-ledger';
 import type { KeysInDoubt } from './keys-in-doubt';
@@ -42,14 +43,11 @@ import type { MigrationRoom } from './migration-room';
 import type { MigrationControl } from './running-migrations';
 import { type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
 
-interface KeyByKey {
-  readonly acceptLoss: boolean;
+interface KeyByKey extends CarryingContext {
   readonly room: Pick<MigrationRoom, 'isCache'>;
   readonly login: Login | undefined;
   /** The longest that one call may block a source, in ms. */
   readonly budgetMs: number;
-  readonly counter: MigrationCounter;
-  readonly control: MigrationControl;
   readonly doubts: KeysInDoubt;
   readonly ledger: KeyLedger;
   /** Shows whether other clients use its nodes, which sets the pace. */
@@ -115,14 +113,30 @@ export async function moveKeyByKey(
           throw error;
         });
       };
-      const last = mustEndByGossip(topology, source, mine) ? (batches.pop() ?? trials.pop()) : undefined;
+      const drained = drainedNode(topology, source, mine);
+      const last = drained && (batches.pop() ?? trials.pop());
       await forEachLimit(trials, pace.batches, move);
       await forEachLimit(batches, pace.batches, move);
-      if (last) await move(last, true);
+      if (!last) return connections.longestMs;
+      await context.control.pass();
+      if (failed || context.control.signal.aborted) return connections.longestMs;
+      const ways = mine.map(({ target }) => ({ from: source.id, to: target.id }));
+      await carryAgain({ ...context, acceptLoss }, ways, 'keyByKey');
+      await move(last, mustEndByGossip(drained));
       return connections.longestMs;
     }),
   );
   return Math.max(0, ...longest);
+}
+
+/** The source, if these transfers take all its slots. */
+function drainedNode(
+  { nodes }: TopologySnapshot,
+  source: MigrationNode,
+  transfers: readonly SlotTransfer[],
+): NodeSnapshot | undefined {
+  const moving = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
+  return nodes.find((n) => n.id === source.id && countSlots(ownSlots(n)) <= moving);
 }
 
 /**
@@ -130,14 +144,7 @@ export async function moveKeyByKey(
  * and a replica that loses its shard's last slot that way connects to its new master twice, then hangs for 10 s in the
  * handshake (seen on 8.1.1). The source, which becomes a replica too, drops the connections that wait in SETSLOT.
  */
-function mustEndByGossip(
-  { nodes }: TopologySnapshot,
-  source: MigrationNode,
-  transfers: readonly SlotTransfer[],
-): boolean {
-  const moving = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
-  return nodes.some((n) => n.id === source.id && replicatesSlots(n) && countSlots(ownSlots(n)) <= moving);
-}
+const mustEndByGossip = (drained: NodeSnapshot): boolean => replicatesSlots(drained);
 
 /** A target announces its new slots at once; a source that has not heard of them by then is told. In ms. */
 const GOSSIP_MS = 2000;

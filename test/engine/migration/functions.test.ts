@@ -2,6 +2,8 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { keySlot } from '../../../src/domain/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { ownSlots } from '../../../src/domain/model/topology';
+import { moveSlots } from '../../../src/operations/migration/move-slots';
+import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';
@@ -64,7 +66,7 @@ onEveryServer('redis:8.0', (image) => {
     expect(await fixture.run(master(t, 1), 'FUNCTION', 'LIST')).toEqual([]);
     await fixture.run(master(t, 2), 'FUNCTION', 'FLUSH');
     await load(master(t, 2), 'rival', 'other', 'SHOP');
-    await expectRefused(t, ...drain, '--dry-run');
+    expect((await cli(...drain, '--dry-run')).stdout).toContain('conflicts with the library rival');
     await load(master(t, 2), 'rival');
     await succeed(...drain);
     expect(await call(t, 'shop')).toBe('键');
@@ -137,4 +139,20 @@ test('functions follow a move that is finished, are there after it is undone, an
   await plant(fixture, SLOT, third, first, '{b}lost', 'value');
   await succeed('repair', t.name, '--yes');
   expect([await call(t, 'stranded'), await fixture.run(third, 'GET', '{b}lost')]).toEqual(['键', 'value']);
+});
+
+onEveryServer('redis:8.0', (image) => {
+  test('a library that is loaded during a drain outlasts it', async () => {
+    const t = await cluster(image);
+    const [from, to] = [master(t, 0), master(t, 1)];
+    let loading: Promise<unknown> | undefined;
+    // A move proves its lock before it changes its first slot.
+    const proveLock = async (): Promise<void> => {
+      loading ??= load(from, 'late');
+      await loading;
+    };
+    const moves = [{ from: from.id, to: to.id, slots: ownSlots(from) }];
+    await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, { ...work(), proveLock });
+    expect(await call(t, 'late')).toBe('键');
+  });
 });

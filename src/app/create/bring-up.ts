@@ -18,6 +18,7 @@ import type { Application } from '../application';
 import { prepareSeed, type Seed } from '../backup/seed';
 import { runOperation } from '../run-operation';
 import { settlePorts, waitForPorts } from './published-ports';
+import { assertFreePorts, type PortNeeds } from './wanted-ports';
 
 /** How long restarted servers may take to load their data and connect to each other, ms. */
 export const READY_MS = 60_000;
@@ -37,6 +38,11 @@ export async function waitReady(
   await waitForPorts(monitor, topology.id, operation);
 }
 
+const withRemarks = ({ notify }: Application, operation: OperationContext): OperationContext => ({
+  ...operation,
+  onRemark: operation.onRemark ?? notify,
+});
+
 interface BringUpOptions {
   /** Identifies the topology file that requests the topology. */
   readonly file?: string;
@@ -46,6 +52,8 @@ interface BringUpOptions {
   readonly seed?: Seed | undefined;
   /** False if the user gave only a name: an interrupted creation then begins again with its own spec. */
   readonly isDescribed?: boolean | undefined;
+  /** For an interrupted creation that begins again. */
+  readonly ports?: PortNeeds;
 }
 
 /**
@@ -57,7 +65,7 @@ export async function bringUp(
   app: Application,
   spec: Spec,
   operation: OperationContext,
-  { file = '', password, seed, isDescribed = true }: BringUpOptions = {},
+  { file = '', password, seed, isDescribed = true, ports = {} }: BringUpOptions = {},
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
@@ -65,8 +73,15 @@ export async function bringUp(
   const loadData = there ? undefined : await prepareSeed(app, seed);
   const act = async (own: OperationContext) => {
     const wanted = isDescribed || !there?.spec ? spec : undefined;
-    const attempt = { spec: wanted, file, password, prepareSeed: () => prepareSeed(app, seed) };
-    if (there && (await createAgain(monitor, there, own, attempt))) return { id: there.id, made: true };
+    const attempt = {
+      spec: wanted,
+      file,
+      password,
+      prepareSeed: () => prepareSeed(app, seed),
+      assertPorts: () => assertFreePorts(app, spec, ports),
+    };
+    if (there && (await createAgain(monitor, there, withRemarks(app, own), attempt)))
+      return { id: there.id, made: true };
     const secrets = secretsFor(spec, password);
     const { remarks = [], ...brought } = await bring(monitor, spec, own, { secrets, file, loadData });
     for (const { what } of remarks) (operation.onRemark ?? app.notify)(what);
@@ -120,7 +135,8 @@ export function finishTopology(
     entry: { nodes: nodes.map((node) => node.id), gathers: ['start'] as const, ended },
   };
   return runOperation(app, topology, shown, operation, async (own) => {
-    if (!(await createAgain(app.monitor, topology, own))) await finish(app.monitor, id, own);
+    if (!(await createAgain(app.monitor, topology, withRemarks(app, own))))
+      await finish(app.monitor, id, own);
     await settlePorts(app, id, own);
   });
 }

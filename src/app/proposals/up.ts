@@ -33,14 +33,15 @@ export async function proposeUp(
 ): Promise<Proposal<string>> {
   const { spec, asked, mark = '', password, seed } = request;
   const isDescribed = mark !== '' || asked === undefined || Object.keys(asked).length > 0;
+  const ports = portNeeds(asked ?? {});
   const bring = (operation: OperationContext) =>
-    bringUp(app, spec, operation, { file: mark, password, seed, isDescribed });
+    bringUp(app, spec, operation, { file: mark, password, seed, isDescribed, ports });
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
   if (!present) {
     // A dry run reports a missing file, too.
     await prepareSeed(app, seed);
-    await assertFreePorts(app, spec, portNeeds(asked ?? {}));
+    await assertFreePorts(app, spec, ports);
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
     return {
       ...proposeCreation(app, spec, password, seed),

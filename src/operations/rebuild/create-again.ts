@@ -1,7 +1,8 @@
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import type { Spec } from '../../domain/model/spec';
+import { dataNodeCount, type Spec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
+import { portRange } from '../../domain/topologies/create/spec-summary';
 import type { Provisioner } from '../../monitor/roles';
 import { choosePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
@@ -9,6 +10,12 @@ import { secretsFor } from '../create/new-secrets';
 import { releasePorts } from '../create/release-ports';
 import { removeByLabel } from '../removal/remove-topology';
 import { assertCreatorGone, specOfUnused } from './unused-remains';
+
+const portsOf = (spec: Spec): string =>
+  [
+    portRange(spec.firstPort, dataNodeCount(spec)),
+    ...(spec.shape === 'sentinel' ? [portRange(spec.firstSentinelPort, spec.sentinels)] : []),
+  ].join(', ');
 
 /** What is asked of a topology that is created again. */
 interface SecondAttempt {
@@ -19,6 +26,8 @@ interface SecondAttempt {
   /** Generated if it is needed and omitted. */
   readonly password?: string | undefined;
   readonly prepareSeed?: () => Promise<LoadData | undefined>;
+  /** Refuses a spec whose required ports are taken. It is called once the first attempt has released its own. */
+  readonly assertPorts?: () => Promise<void>;
 }
 
 /**
@@ -31,7 +40,7 @@ export async function createAgain(
   monitor: Provisioner,
   topology: TopologySnapshot,
   operation: OperationContext,
-  { spec: wanted, file, password, prepareSeed }: SecondAttempt = {},
+  { spec: wanted, file, password, prepareSeed, assertPorts }: SecondAttempt = {},
 ): Promise<boolean> {
   const { id, name, state, nodes, missing } = topology;
   if (state !== 'partial') return false;
@@ -57,6 +66,17 @@ export async function createAgain(
   monitor.credentials.forget(id);
   await monitor.refresh();
   const origin = { id, file: file || topology.file, loadData };
-  await createTopology(monitor, await choosePorts(engine, spec), secrets, operation, origin);
+  await assertPorts?.();
+  const placed = await choosePorts(engine, spec);
+  await createTopology(monitor, placed, secrets, operation, origin);
+  if (portsOf(placed) !== portsOf(spec))
+    (operation.onRemark ?? operation.step)(
+      text(
+        'The ports that {0} was to have ({1}) are not all free, so it has {2} instead.',
+        name,
+        portsOf(spec),
+        portsOf(placed),
+      ),
+    );
   return true;
 }

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import {
@@ -14,8 +16,10 @@ import { finishTopology } from '../../../src/operations/lifecycle/bring-up';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { runProgram } from '../../fixtures/client-programs';
+import { cli } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
+import { serverImage } from '../../lab/chosen-image';
 import { testLog } from '../../lab/test-log';
 import { onlyPublishedPorts } from '../connection-code/only-published-ports';
 import { createAndDie } from './create-and-die';
@@ -114,4 +118,47 @@ test('one that is created again keeps its ports, although the engine releases th
   await fixture.monitor.refresh();
   fixture.adopt(fixture.monitor.store.topologies.find(({ name }) => name === spec.name)?.id ?? '');
   expect(JSON.parse(printed)).toEqual([0, 1, 2, 3, 4, 5].map((node) => spec.firstPort + node));
+});
+
+/** A creation that was killed among its containers, and whose last port another program has taken since. */
+async function interruptedWithPortTaken(): Promise<{ name: string; firstPort: number }> {
+  const spec = await fixture.spec('cluster', 'redis:8.0');
+  await createAndDie(spec, '(3 of 6)');
+  const engine = await fixture.engine();
+  // Containers are created side by side, so the last one may exist already.
+  for (const { labels, facts } of await listTopologyContainers(engine)) {
+    if (labels?.name !== spec.name) continue;
+    fixture.adopt(labels.topology);
+    if (labels.port === spec.firstPort + 5) await removeContainer(engine, facts.id);
+  }
+  const other = createServer().listen(spec.firstPort + 5, '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  return spec;
+}
+
+test('one that is created again fails if a required port was taken meanwhile', async () => {
+  const { name, firstPort } = await interruptedWithPortTaken();
+  const { code, stderr } = await cli(
+    'up',
+    name,
+    '--shape',
+    'cluster',
+    '--image',
+    serverImage('redis:8.0'),
+    '--port',
+    String(firstPort),
+  );
+  expect(stderr).toContain(`The required ports, starting at port ${firstPort}, are not all free`);
+  expect(code).not.toBe(0);
+  expect(await fixture.leftovers(name)).toEqual([]);
+});
+
+test('one that is created again without a named port says that its ports have moved', {
+  tags: ['release'],
+}, async () => {
+  const { name, firstPort } = await interruptedWithPortTaken();
+  const { code, stderr } = await cli('up', name);
+  expect(stderr).toContain(`The ports that ${name} was to have (${firstPort}`);
+  expect(code).toBe(0);
 });

@@ -23,6 +23,9 @@ import { rest } from '../nodes/wait';
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;
 
+/** The activity gives up on a failover of which it hears nothing for a minute. In ms. */
+const REPORT_MS = 25_000;
+
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 /**
@@ -70,14 +73,11 @@ export async function untilElectable(
     isForced,
   });
   if (waitMs <= 0) return false;
-  step(
-    text(
-      'The cluster cannot elect {0} so soon after an election: waiting {1} s',
-      to.name,
-      Math.ceil(waitMs / 1000),
-    ),
-  );
-  await rest(waitMs, signal);
+  for (let leftMs = waitMs; leftMs > 0; leftMs -= REPORT_MS) {
+    const seconds = Math.ceil(leftMs / 1000);
+    step(text('The cluster cannot elect {0} so soon after an election: waiting {1} s', to.name, seconds));
+    await rest(Math.min(leftMs, REPORT_MS), signal);
+  }
   return true;
 }
 

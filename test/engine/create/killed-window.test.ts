@@ -123,7 +123,7 @@ test('one that is created again keeps its ports, although the engine releases th
 /** A creation that was killed among its containers, and whose last port another program has taken since. */
 async function interruptedWithPortTaken(): Promise<{ name: string; firstPort: number }> {
   const spec = await fixture.spec('cluster', 'redis:8.0');
-  await createAndDie(spec, '(3 of 6)');
+  await createAndDie(spec, '(4 of 6)');
   const engine = await fixture.engine();
   // Containers are created side by side, so the last one may exist already.
   for (const { labels, facts } of await listTopologyContainers(engine)) {

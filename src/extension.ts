@@ -131,6 +131,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     offerTools(commandContext, context.extensionPath),
     sessions.eachShown(({ monitor }) => ({ dispose: () => panels.closeOf(monitor) })),
     sessions.each((session) => ({ dispose: undoInterruptedDrills(commandContext.at(session.id)) })),
+    sessions.each((session) => ({ dispose: endLockouts(commandContext.at(session.id)) })),
     reportComposeProblems(nextStarts, log, rulesPage(context.extension.packageJSON)),
     nextStarts,
     panels,
@@ -190,6 +191,17 @@ const undoInterruptedDrills = (context: CommandContext): (() => void) =>
     import('./ui/deferred')
       .then((deferred) => deferred.undoInterruptedDrills(context))
       .catch((error: unknown) => context.log.error(`interrupted drills: ${errorMessage(error)}`));
+  });
+
+/** The same for restores that have left clients locked out. */
+const endLockouts = (context: CommandContext): (() => void) =>
+  context.monitor.store.subscribe(({ kind }) => {
+    const { topologies } = context.monitor.store;
+    if (kind !== 'list' || !topologies.some(({ unfinishedRestore }) => unfinishedRestore?.refusesClients))
+      return;
+    import('./ui/deferred')
+      .then((deferred) => deferred.endLockouts(context))
+      .catch((error: unknown) => context.log.error(`interrupted restores: ${errorMessage(error)}`));
   });
 
 function applyTimeoutScale(): void {

@@ -1,5 +1,6 @@
 // What every command may need, and hardly any does. One import() for all of it keeps the bundler from splitting the rest
 // into many small files.
+export { endLeftLockouts } from '../operations/backup/admit-clients';
 export { undoInterruptedDrill } from '../operations/drill/undo-interrupted-drill';
 export { findData, importData } from './backup/backup';
 export { runOperation } from './run-operation';

@@ -6,6 +6,7 @@ import { type Text, text } from '../domain/model/text';
 import type { TopologyLocation } from '../monitor/engine-sessions';
 import { refreshAll, topologyNamed } from '../monitor/lookup';
 import type { Application } from './application';
+import { admitLockedOutClients } from './backup/left-lockouts';
 import { undoInterruptedDrills } from './drill/interrupted-drills';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
@@ -25,7 +26,8 @@ export async function readTopology(app: Application, wanted: string | undefined)
 }
 
 /**
- * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left behind.
+ * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left behind,
+ * and the lockout of an interrupted restore.
  * @param onNote is told what was undone
  * @throws Failure, Cancelled
  */
@@ -36,6 +38,7 @@ export async function openTopology(
   onNote: (note: Text) => void = (note) => operation.step(note),
 ): Promise<TopologySnapshot> {
   const id = await locate(app, wanted);
+  await admitLockedOutClients(app.at(id), id, onNote);
   for (const note of await undoInterruptedDrills(app.at(id), id, operation)) onNote(note);
   return queryTopology(app, id);
 }

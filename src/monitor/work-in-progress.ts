@@ -58,11 +58,16 @@ export class WorkInProgress {
 
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
   interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
-    return this.#restores.find((record) => {
+    const ended = this.#restores.filter((record) => {
       if (record.topology !== topology.id) return false;
       const lease = this.#leaseOf(record, topology);
       return lease === undefined || this.#leases.stateOf(lease) === 'gone';
     });
+    const isRunning = ({ id }: { readonly id: string }): boolean =>
+      topology.nodes.some((node) => node.id === id && node.container?.state === 'running');
+    const ofClients = ended.find(({ lockout }) => lockout?.nodes.some(isRunning));
+    const ofData = ended.find(({ lockout }) => !lockout);
+    return ofClients ? { ...(ofData ?? ofClients), refusesClients: true, isDataWhole: !ofData } : ofData;
   }
 
   /** Whether any work on a topology has not been seen to end. */

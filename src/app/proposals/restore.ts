@@ -101,10 +101,10 @@ async function replacementQuestion(
     formatCount(keys),
   );
   const advice = text(
-    'Stop the programs that write to this topology. If the restore fails or is canceled, the current data is put back.',
+    'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
   );
   const writers = names
-    ? [text('Connected now: {0}. Data that these programs write during the restore is lost.', names)]
+    ? [text('Connected now: {0}. These programs get errors until the restore has ended.', names)]
     : [];
   return {
     title: text('Replace the data of {0}?', name),

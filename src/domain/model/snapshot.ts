@@ -305,7 +305,7 @@ export interface MissingParts {
   readonly holder: boolean;
 }
 
-/** A restore or an import that has begun to replace a topology's data, and has neither finished nor put it back. */
+/** A restore or an import that has begun, and has neither finished nor put everything back. */
 export interface UnfinishedRestore {
   /** The name of the backup, or those of the files. */
   readonly source: string;
@@ -313,6 +313,10 @@ export interface UnfinishedRestore {
   readonly backup: string | undefined;
   /** The volume that records it. */
   readonly volume: string;
+  /** Whether clients may still be locked out of a node that is running. */
+  readonly refusesClients?: boolean;
+  /** Whether that is all: the data had not been touched yet, or was complete. */
+  readonly isDataWhole?: boolean;
 }
 
 /** How far a learner has got with the exercise about a shape. */

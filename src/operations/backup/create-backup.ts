@@ -24,6 +24,7 @@ import {
 } from '../../domain/topologies/backup/backup';
 import { intendedSpec } from '../../domain/topologies/export/current-spec';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../monitor/roles';
+import type { NodeConnection } from '../../redis/connection';
 import { explained, ownConnection } from '../nodes/node-handle';
 import type { TemporaryServer } from '../servers/temporary-server';
 import {
@@ -107,6 +108,8 @@ export async function backUpNode(
 interface Sources extends DataMasters {
   /** Answers for the only node. */
   readonly standIn?: TemporaryServer | undefined;
+  /** Opens a connection that can read the data, while the usual login cannot. */
+  readonly connect?: (node: NodeSnapshot) => NodeConnection;
 }
 
 /**
@@ -144,14 +147,14 @@ function describe(
 async function copyDumpFiles(
   monitor: ServerAccess,
   engine: Engine,
-  { topology, masters, standIn }: Sources,
+  { topology, masters, standIn, connect }: Sources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
   const savers = masters.map(
     (node): SavingMaster => ({
       name: node.name,
-      connection: standIn?.connection ?? ownConnection(monitor, node),
+      connection: standIn?.connection ?? connect?.(node) ?? ownConnection(monitor, node),
       isReplica: observedRole(node) === 'replica',
     }),
   );

@@ -4,8 +4,6 @@ import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { text } from '../../domain/model/text';
-import type { ServerAccess } from '../../monitor/roles';
-import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -17,14 +15,8 @@ import type { Master } from './restore-target';
 export const REPLICAS_MS = 30_000;
 
 /** Connects from inside the container, as `enable-debug-command local` requires. */
-async function locally<T>(
-  monitor: ServerAccess,
-  { name, node }: Master,
-  act: (server: Server) => Promise<T>,
-): Promise<T> {
-  const target = monitor.targetTo(node.id);
-  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-  const connection = new NodeConnection({ ...target, address: undefined, published: undefined });
+async function locally<T>({ name, connectLocally }: Master, act: (server: Server) => Promise<T>): Promise<T> {
+  const connection = connectLocally();
   try {
     return await act({ name, connection });
   } finally {
@@ -32,9 +24,9 @@ async function locally<T>(
   }
 }
 
-export async function allowsDebug(monitor: ServerAccess, master: Master): Promise<boolean> {
+export async function allowsDebug(master: Master): Promise<boolean> {
   try {
-    const [help] = await locally(monitor, master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
+    const [help] = await locally(master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
     return Array.isArray(help);
   } catch (error) {
     // It does not listen on its loopback address.
@@ -64,13 +56,12 @@ export interface Reloaded {
  * @throws Failure, Cancelled
  */
 export function reload(
-  monitor: ServerAccess,
   master: Master,
   putFile: () => Promise<void>,
   { signal, proveLock }: OperationContext,
   isExpendable = false,
 ): Promise<Reloaded> {
-  return locally(monitor, master, async (server) => {
+  return locally(master, async (server) => {
     const verifies = (await settingOf(server, 'rdbchecksum')) === 'yes';
     await idle(master, signal);
     const before = await infoOf(server, 'persistence');

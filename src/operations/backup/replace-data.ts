@@ -3,6 +3,7 @@ import { formatCount } from '../../domain/model/format';
 import { refuseLoss } from '../../domain/model/loss';
 import { evictedBetween, evictionReport, fullReport, type Memory } from '../../domain/model/memory-limits';
 import type { OperationContext } from '../../domain/model/operation-context';
+import { commandCounts } from '../../domain/model/parse/client-list';
 import { type Text, text } from '../../domain/model/text';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { infoOf, keyCounts, listOf, runIn, sum } from '../keys/keyspace';
@@ -282,9 +283,10 @@ async function refuseDifferences(
 const OWN_WRITES = /^(restore|flushall|unlink|bless(\|set)?|function\|.*)$/;
 
 async function hasOtherWrites({ master, before }: Baseline): Promise<boolean> {
-  const used = [...(await infoOf(master, 'commandstats'))]
-    .filter(([field, stats]) => stats !== before.get(field))
-    .map(([field]) => field.replace('cmdstat_', ''))
+  const earlier = commandCounts(before);
+  const used = [...commandCounts(await infoOf(master, 'commandstats'))]
+    .filter(([name, { done }]) => done !== (earlier.get(name)?.done ?? 0))
+    .map(([name]) => name)
     .filter((name) => !OWN_WRITES.test(name));
   const [commands] = await runIn(master, 0, [['COMMAND', 'INFO', ...used]]);
   return listOf(commands)

@@ -32,6 +32,7 @@ import { createBackup, discardBackup } from './create-backup';
 import { areMixed, dataMasters, imageOf } from './data-masters';
 import { removeHiddenDuplicates } from './foreign-keys';
 import { withLoaded } from './loaded-server';
+import { type LockoutPlan, planLockout, withLockout } from './lock-out-clients';
 import { loadedModules } from './modules';
 import { type Overlap, removeOverlap } from './overlap';
 import { LOAD_FROM_BYTES } from './plan-loading';
@@ -50,9 +51,9 @@ export interface Restored {
 }
 
 /**
- * Replaces the data of a topology by a backup. The current data is backed up first, and restored on failure or
- * cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of their slot, so the
- * topology may have another shape than the one that was saved.
+ * Replaces the data of a topology by a backup, while clients are locked out. The current data is backed up first, and
+ * restored on failure or cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of
+ * their slot, so the topology may have another shape than the one that was saved.
  * @param loadFromBytes from this much data on, the masters load it as snapshots if they safely can
  * @throws LossRefused if not everything fits or can be carried over
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
@@ -64,13 +65,25 @@ export function restoreBackup(
   operation: OperationContext,
   loadFromBytes = LOAD_FROM_BYTES,
 ): Promise<Restored> {
-  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes) => {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes, { nodes }) => {
     await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
     const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
-    const replaced = await withStagedSnapshots(monitor, plan, loadFromBytes, operation, (staged) =>
-      replaceSafely(monitor, { source: backup.name, creator }, plan, staged, operation),
+    const what = { source: backup.name, creator };
+    const { result: replaced, problems } = await withStagedSnapshots(
+      monitor,
+      plan,
+      loadFromBytes,
+      operation,
+      (staged) =>
+        withLockout(
+          monitor,
+          plan.to,
+          { ...what, nodes, pausesCompression: staged.length > 0 },
+          operation,
+          () => replaceSafely(monitor, what, plan, staged, operation),
+        ),
     ).finally(release);
-    const remarks = [...notes, ...replaced.remarks];
+    const remarks = [...notes, ...replaced.remarks, ...problems];
     // Imported files come without a number of keys.
     const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
     return {
@@ -96,7 +109,7 @@ async function withCheckedPlan<T>(
   backup: Snapshots,
   topologyId: string,
   operation: OperationContext,
-  act: (plan: RestorePlan, notes: readonly Text[]) => Promise<T>,
+  act: (plan: RestorePlan, notes: readonly Text[], lockout: LockoutPlan) => Promise<T>,
 ): Promise<T> {
   const to = openTarget(monitor, await dataMasters(monitor, topologyId));
   try {
@@ -112,7 +125,8 @@ async function withCheckedPlan<T>(
         doubts.length > 0
           ? text('Nothing was changed. Choose only the file that you want.')
           : text('Nothing was changed.');
-      const losses = [...doubts, ...plan.losses];
+      const lockout = await planLockout(monitor, to.topology);
+      const losses = [...doubts, ...plan.losses, ...lockout.losses];
       refuseLoss(
         operation,
         [...losses, ...tooFull],
@@ -121,6 +135,7 @@ async function withCheckedPlan<T>(
       return act(
         { ...plan, losses },
         overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what),
+        lockout,
       );
     });
   } catch (error) {
@@ -142,7 +157,7 @@ async function withPlan<T>(
 ): Promise<T> {
   const [first] = to.masters;
   const modules = await loadedModules(first);
-  if (!backup) return act(await planRestore(monitor, [], to, modules, [], signal), []);
+  if (!backup) return act(await planRestore([], to, modules, [], signal), []);
   const engine = await monitor.connect();
   const image = await imageOf(
     engine,
@@ -153,7 +168,7 @@ async function withPlan<T>(
     const { from, overlaps } = backup.imported
       ? await removeOverlap(loaded, signal)
       : await removeHiddenDuplicates(loaded, backup.shards, signal);
-    return act(await planRestore(monitor, from, to, modules, backup.shards, signal), overlaps);
+    return act(await planRestore(from, to, modules, backup.shards, signal), overlaps);
   });
 }
 
@@ -205,13 +220,18 @@ async function replaceSafely(
   staged: readonly StagedShard[],
   operation: OperationContext,
 ): Promise<Replaced> {
-  const { topology, masters } = plan.to;
+  const { topology, masters, connect } = plan.to;
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
   const name = nameBeforeRestore(topology.name, monitor.now(), saved);
   const isNeeded =
     plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
-  const before = isNeeded ? await createBackup(monitor, topology.id, name, operation) : undefined;
+  const before = isNeeded
+    ? await createBackup(monitor, topology.id, name, operation, {
+        ...(await dataMasters(monitor, topology.id)),
+        connect,
+      })
+    : undefined;
   // What the newer masters have saved may be unreadable for the others, and then could not be put back.
   if (before && areMixed(masters.map(({ node }) => node))) {
     await withPlan(monitor, before, plan.to, operation.signal, async () => {}).catch(

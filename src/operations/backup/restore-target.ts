@@ -1,16 +1,21 @@
 import { RESTORE_CLIENT } from '../../domain/clients/traffic/sample-traffic';
 import { Failure } from '../../domain/model/failure';
+import type { Login } from '../../domain/model/secrets';
 import { keySlotOfBytes } from '../../domain/model/slots/key-slot';
 import { slotOwners } from '../../domain/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import type { ServerAccess } from '../../monitor/roles';
-import type { Server } from '../keys/keyspace';
-import { ownConnection } from '../nodes/node-handle';
+import { NodeConnection } from '../../redis/connection';
+import type { Target } from '../../redis/dial';
+import { runIn, type Server } from '../keys/keyspace';
+import { settleAll } from '../nodes/wait';
 import type { DataMasters } from './data-masters';
 
 export interface Master extends Server {
   readonly node: NodeSnapshot;
+  /** A further connection as the same user, from inside its container, which the caller closes. @throws Failure */
+  connectLocally(): NodeConnection;
 }
 
 /** The masters that a backup is restored to. */
@@ -18,6 +23,10 @@ export interface RestoreTarget {
   readonly topology: TopologySnapshot;
   readonly masters: readonly [Master, ...Master[]];
   ownerOf(key: Buffer): Master;
+  /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
+  logIn(login: Login & { readonly user: string }): Promise<void>;
+  /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
+  connect(node: NodeSnapshot): NodeConnection;
   close(): void;
 }
 
@@ -26,15 +35,32 @@ export interface RestoreTarget {
  * @throws Failure when a cluster slot has no owner, because its keys could not be restored
  */
 export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: DataMasters): RestoreTarget {
+  let user: Login | undefined;
+  const connect = ({ id, name }: NodeSnapshot, route: Partial<Target> = {}): NodeConnection => {
+    const target = monitor.targetTo(id);
+    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+    const login = async (): Promise<Login | undefined> => user ?? target.login?.();
+    return new NodeConnection({ ...target, ...route, clientName: RESTORE_CLIENT, login });
+  };
   const [first, ...others] = nodes.map(
-    (node): Master => ({ node, name: node.name, connection: ownConnection(monitor, node, RESTORE_CLIENT) }),
+    (node): Master => ({
+      node,
+      name: node.name,
+      connection: connect(node),
+      connectLocally: () => connect(node, { address: undefined, published: undefined }),
+    }),
   );
   if (!first) throw new Failure(text('{0} has no responding master', topology.name));
   const masters = [first, ...others] as const;
   const close = (): void => {
     for (const { connection } of masters) connection.close();
   };
-  if (topology.shape !== 'cluster') return { topology, masters, ownerOf: () => first, close };
+  const logIn: RestoreTarget['logIn'] = async (login) => {
+    user = login;
+    await settleAll(masters.map((master) => runIn(master, 0, [['AUTH', login.user, login.password]])));
+  };
+  const target = { topology, masters, logIn, connect, close };
+  if (topology.shape !== 'cluster') return { ...target, ownerOf: () => first };
   const { owner, unservedCount } = slotOwners(topology);
   if (unservedCount > 0) {
     throw new Failure(
@@ -47,5 +73,5 @@ export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: 
   }
   const byId = new Map(masters.map((master) => [master.node.id, master]));
   const bySlot = owner.map((id) => byId.get(id ?? ''));
-  return { topology, masters, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first, close };
+  return { ...target, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first };
 }

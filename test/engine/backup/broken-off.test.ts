@@ -8,6 +8,7 @@ import { Cancelled, Failure } from '../../../src/domain/model/failure';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
 import { backupVolume, totalKeys } from '../../../src/domain/topologies/backup/backup';
+import { endLeftLockouts } from '../../../src/operations/backup/admit-clients';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { heldContainers, savedVolumes } from '../../fixtures/backup-remains';
@@ -96,6 +97,7 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   await fixture.run(at, 'CONFIG', 'SET', 'maxmemory', '0');
 
   await restoreAndDie(backup.id, topology.id, 'Restoring keys');
+  await endLeftLockouts(fixture.monitor, topology.id);
   const kept = (await listBackups(engine)).saved.find(
     ({ topology: { id }, id: own }) => id === topology.id && own !== backup.id,
   );

@@ -40,6 +40,9 @@ const atStep = (start: string, script: string): ReturnType<typeof work> =>
       step.startsWith(start) && execFileSync('docker', ['exec', containerOf(master).id, 'sh', '-c', script]),
   );
 const cli = (command: string): string => `redis-cli -p ${master.port} ${command}`;
+/** Only a user who is created during the restore is not locked out. */
+const asNewUser = (command: string): string =>
+  `${cli("ACL SETUSER late on nopass '~*' +@all")} && ${cli(`--user late --pass any ${command}`)}; ${cli('ACL DELUSER late')}`;
 
 beforeAll(async () => {
   topology = await fixture.create(await fixture.spec('replication', IMAGE, { replicas: 1 }));
@@ -98,7 +101,7 @@ test('a key that goes missing fails the restore, even if another takes its place
   await run('SETEX cart 9000 saved');
   const backup = await backUp();
   await run('SET cart previous');
-  await expect(restore(backup, atStep('Checking', cli('RENAME cart other')))).rejects.toThrow(
+  await expect(restore(backup, atStep('Checking', asNewUser('RENAME cart other')))).rejects.toThrow(
     '1 of 1 keys are missing: db0 "cart"',
   );
   expect(await run('MGET cart other')).toEqual(['previous', null]);
@@ -107,7 +110,9 @@ test('a key that goes missing fails the restore, even if another takes its place
 
 test('a key that a client overwrites is reported, and the safety backup stays', async () => {
   await run('SET cart saved');
-  expect(await restore(await backUp(), atStep('Checking', cli('SET cart newer')))).toContain('1 key differs');
+  expect(await restore(await backUp(), atStep('Checking', asNewUser('SET cart newer')))).toContain(
+    '1 key differs',
+  );
   expect(await backups()).toHaveLength(2);
 });
 

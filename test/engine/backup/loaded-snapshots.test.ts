@@ -12,6 +12,7 @@ import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
 import { type Backup, backupVolume } from '../../../src/domain/topologies/backup/backup';
+import { endLeftLockouts } from '../../../src/operations/backup/admit-clients';
 import { createBackup } from '../../../src/operations/backup/create-backup';
 import { digestOf, digestsMatch } from '../../../src/operations/backup/data-digest';
 import { type Restored, restoreBackup } from '../../../src/operations/backup/restore-backup';
@@ -36,6 +37,15 @@ const docker = (...args: string[]): string => String(execFileSync('docker', args
 const filesOf = (at: NodeSnapshot): string => docker('exec', containerOf(at).id, 'ls', '/data');
 const cli = (at: NodeSnapshot, line: string): string =>
   docker('exec', containerOf(at).id, 'redis-cli', '-p', String(at.port), ...line.split(' '));
+/** Only a user who is created during the restore is not locked out. */
+function asNewUser(at: NodeSnapshot, line: string): void {
+  for (const one of [
+    'ACL SETUSER late on nopass ~* +@all',
+    `--user late --pass any ${line}`,
+    'ACL DELUSER late',
+  ])
+    cli(at, one);
+}
 const isLoading = (at: NodeSnapshot): Promise<void> =>
   vi.waitFor(async () => expect(await run(at, 'INFO persistence')).toMatch(/^loading:1/m), SOON);
 
@@ -251,9 +261,9 @@ describe('the check', { timeout: 240_000 }, () => {
     ]);
 
     for (const line of ['FLUSHALL', 'FUNCTION FLUSH']) await run(master, line);
-    await expect(restore(atStep('Waiting for the nodes', () => cli(master, 'DEL hash')))).rejects.toThrow(
-      'missing: db0 "hash"',
-    );
+    await expect(
+      restore(atStep('Waiting for the nodes', () => asNewUser(master, 'DEL hash'))),
+    ).rejects.toThrow('missing: db0 "hash"');
 
     const swap = () => {
       cli(master, 'SAVE');
@@ -269,7 +279,7 @@ describe('the check', { timeout: 240_000 }, () => {
 
   test('a missing key fails the restore, and a changed one keeps the safety backup', async () => {
     const { t, master, restore, safetyBackups } = await prepared();
-    await expect(restore(atStep('Checking', () => cli(master, 'RENAME hash other')))).rejects.toThrow(
+    await expect(restore(atStep('Checking', () => asNewUser(master, 'RENAME hash other')))).rejects.toThrow(
       'missing: db0 "hash"',
     );
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
@@ -277,7 +287,7 @@ describe('the check', { timeout: 240_000 }, () => {
     // The digest leaves out the value of such a hash.
     for (const line of ['HSET fields a 1 b 1', 'HEXPIRE fields 9000 FIELDS 1 a']) await run(master, line);
     const backup = await createBackup(fixture.monitor, t.id, `${t.name} fields`, work());
-    const operation = atStep('Checking', () => cli(master, 'HSET fields b 2'));
+    const operation = atStep('Checking', () => asNewUser(master, 'HSET fields b 2'));
     const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, operation, 0);
     expect(pathOf(operation)).toBe('snapshots, compared by key');
     expect(remarks.map((one) => render(one)).join()).toContain('1 key differs');
@@ -310,10 +320,12 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     const { t, backup, master, replica, keys, isRestored, safetyBackups } = await prepared();
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await expect.poll(() => filesOf(master), SOON).not.toContain('staged');
+    await endLeftLockouts(fixture.monitor, t.id);
     expect(await run(master, 'KEYS *')).toEqual(['previous']);
 
     await run(master, 'CONFIG SET key-load-delay 3000');
     await restoreAndDie(backup.id, t.id, LOADING, () => isLoading(master));
+    await endLeftLockouts(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
     await crashAndStart(t);
     expect(await isRestored()).toBe(true);
@@ -356,12 +368,13 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
   test('a frozen replica is reported, and gets the data when it continues', {
     tags: ['release'],
   }, async () => {
-    const { replica, keys, restore } = await prepared();
+    const { t, replica, keys, restore } = await prepared();
     const { id } = containerOf(replica);
     const { remarks = [] } = await restore(atStep(LOADING, () => docker('pause', id))).finally(() =>
       docker('unpause', id),
     );
-    expect(remarks.map((one) => render(one)).join()).toContain('Only 0 of');
+    expect(remarks.map((one) => render(one)).join()).toMatch(/Only 0 of.*may still refuse reads/);
+    await endLeftLockouts(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
   });
 

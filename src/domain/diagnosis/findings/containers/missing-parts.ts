@@ -73,17 +73,28 @@ const unfinishedRestore: Rule = {
   find: (snapshot) => {
     const { unfinishedRestore } = snapshot;
     if (!unfinishedRestore) return [];
-    const { source, backup, volume } = unfinishedRestore;
+    const { source, backup, volume, isDataWhole } = unfinishedRestore;
+    const common = {
+      about: 'data',
+      what: text('The restore or import of "{0}" has not finished', source),
+      nodes: [],
+      evidence: [],
+    };
+    if (isDataWhole)
+      return [
+        {
+          ...common,
+          why: text('No data is missing, but clients may still be unable to read or write it.'),
+          remedy: advise(text('The next operation on the topology lets them in again.')),
+        },
+      ];
     const keep = [...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume]
       .map(shellWord)
       .join(' ');
     return [
       {
-        about: 'data',
-        what: text('The restore or import of "{0}" has not finished', source),
+        ...common,
         why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
-        nodes: [],
-        evidence: [],
         remedy: advise(
           backup === undefined
             ? text('Run the restore or import again. To keep the data as it is now instead, run this:')

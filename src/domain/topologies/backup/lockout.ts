@@ -1,0 +1,102 @@
+/**
+ * While data is replaced, the ACL of each node lets only a temporary user, the loader, read or write it. Sentinels,
+ * replicas and monitors need neither, so they keep working, whichever user they are.
+ *
+ * What a user was allowed to run is kept in a disabled user on the same server. So the restriction and the way back vanish
+ * together in a restart, or are saved together if a sentinel sends CONFIG REWRITE. Passwords are never touched.
+ */
+
+/** How the names of the loader and of the disabled users begin. */
+export const LOCKOUT_PREFIX = 'redis-topology-lab-restore-';
+
+/** The rules of each user, as ACL LIST has them. */
+export type Users = ReadonlyMap<string, readonly string[]>;
+
+/** An entry of the reply to COMMAND. */
+export interface KnownCommand {
+  readonly name: string;
+  readonly flags: readonly string[];
+  readonly categories: readonly string[];
+  /** Such as `config|get`; none before Redis 7.0. */
+  readonly subcommands: readonly string[];
+}
+
+/** Not all of @scripting, because sentinels need SCRIPT KILL. */
+const RUNS_CODE = /^(eval(sha)?|fcall)(_ro)?$|^function$/;
+
+/** Modules need not put their commands into a category. */
+const isUncategorized = ({ flags, categories }: KnownCommand): boolean =>
+  flags.some((flag) => flag === 'write' || flag === 'readonly') &&
+  !categories.some((category) => category === '@write' || category === '@read');
+
+/** The rules that keep a user from the data. @param commands undefined if the server does not list them */
+export const denyingRules = (commands: readonly KnownCommand[] | undefined): string[] => [
+  '-@read',
+  '-@write',
+  ...(commands
+    ?.filter((command) => RUNS_CODE.test(command.name) || isUncategorized(command))
+    .map(({ name }) => `-${name}`) ?? ['-@scripting']),
+];
+
+/**
+ * The rules that keep a user from saving the lockout into a file. A server that starts with a restricted default user may
+ * skip parts of its append-only file (create/acl.ts).
+ * @param hasSentinels they send CONFIG REWRITE in one transaction with each change of role, so it has to stay allowed
+ */
+export const unsavableRules = (commands: readonly KnownCommand[], hasSentinels: boolean): string[] =>
+  commands
+    .flatMap(({ subcommands }) => subcommands)
+    .filter((name) => name === 'acl|save' || (name === 'config|rewrite' && !hasSentinels))
+    .map((name) => `-${name}`);
+
+/**
+ * The rules that replace a user's commands and selectors by these. ACL LIST begins each list of commands with +@all or
+ * -@all, and puts the selectors last.
+ * @param added rules to append to each list
+ */
+function commandRules(rules: readonly string[], added: readonly string[] = []): string[] {
+  const [root = '', ...selectors] = rules.join(' ').split(/ (?=\()/);
+  return [
+    ...root.split(' ').filter((rule) => /^[+-]/.test(rule)),
+    ...added,
+    // Redis 6.2 has no selectors, and rejects this word.
+    ...(selectors.length > 0 ? ['clearselectors'] : []),
+    ...selectors.map((selector) => `${[selector.slice(0, -1), ...added].join(' ')})`),
+  ];
+}
+
+const setUser = (name: string, rules: readonly string[]): string[] => ['ACL', 'SETUSER', name, ...rules];
+
+/**
+ * Two batches of commands. The second may be sent only if the first has succeeded, or the users' rules would be lost.
+ * @param loader gets the permissions of the user `like`, and no more
+ */
+export function lockoutCommands(
+  users: Users,
+  loader: { readonly name: string; readonly passwordHash: string; readonly like: string },
+  denied: readonly string[],
+): [save: string[][], restrict: string[][]] {
+  const permissions = (users.get(loader.like) ?? []).filter((rule) => !/^(#|(nopass|on|off)$)/.test(rule));
+  return [
+    [
+      setUser(loader.name, ['on', `#${loader.passwordHash}`, ...permissions]),
+      ...[...users].map(([name, rules]) => setUser(`${loader.name}:${name}`, commandRules(rules))),
+    ],
+    [...users].map(([name, rules]) => setUser(name, commandRules(rules, denied))),
+  ];
+}
+
+/**
+ * The same for ending a lockout. Both are empty if there is none.
+ * @param prefix the name of its loader, or {@link LOCKOUT_PREFIX} for any
+ */
+export function admissionCommands(users: Users, prefix: string): [restore: string[][], remove: string[][]] {
+  const ours = [...users].filter(([name]) => name.startsWith(prefix));
+  return [
+    ours.flatMap(([name, rules]) => {
+      const [, user] = /:(.*)/.exec(name) ?? [];
+      return user !== undefined && users.has(user) ? [setUser(user, commandRules(rules))] : [];
+    }),
+    ours.map(([name]) => ['ACL', 'DELUSER', name]),
+  ];
+}

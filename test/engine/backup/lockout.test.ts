@@ -1,0 +1,219 @@
+import { randomBytes } from 'node:crypto';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { bringUp } from '../../../src/app/create/bring-up';
+import { openTopology } from '../../../src/app/topologies';
+import { readFile } from '../../../src/docker/files/files';
+import { readRestoreRecords } from '../../../src/docker/records/restore-records';
+import { Cancelled, errorMessage, existing } from '../../../src/domain/model/failure';
+import { LossRefused } from '../../../src/domain/model/loss';
+import type { OperationContext } from '../../../src/domain/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { Shape, Spec } from '../../../src/domain/model/spec';
+import { render, type Text } from '../../../src/domain/model/text';
+import { containerOf, dataNodes, observedRole } from '../../../src/domain/model/topology';
+import { DATA_CONF } from '../../../src/domain/topologies/create/plan-topology';
+import { createBackup } from '../../../src/operations/backup/create-backup';
+import { restoreBackup } from '../../../src/operations/backup/restore-backup';
+import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { ownConnection } from '../../../src/operations/nodes/node-handle';
+import { removeByLabel } from '../../../src/operations/removal/remove-topology';
+import type { NodeConnection } from '../../../src/redis/connection';
+import { AppFixture } from '../../fixtures/app-fixture';
+import { deleteBackupsOf } from '../../fixtures/backups';
+import { node, work } from '../../fixtures/fixture';
+import { pathOf } from '../../fixtures/restore-path';
+import { forRelease, testRows } from '../../fixtures/variants';
+import { mastersOf, send } from './every-kind';
+import { restoreAndDie } from './restore-and-die';
+
+const fixture = new AppFixture();
+
+const run = (at: NodeSnapshot, line: string): Promise<unknown> => fixture.run(at, ...line.split(' '));
+
+/** Up to Redis 7.0, the order of the commands varies. */
+const usersOf = (t: TopologySnapshot): Promise<string[][][]> =>
+  Promise.all(
+    dataNodes(t).map(async (one) =>
+      ((await run(one, 'ACL LIST')) as string[]).map((line) => line.split(/[ ()]+/).sort()),
+    ),
+  );
+
+function clientOf(at: NodeSnapshot): NodeConnection {
+  const connection = ownConnection(fixture.monitor, at, 'shop');
+  onTestFinished(() => connection.close());
+  return connection;
+}
+
+/** A topology whose keys are all on its first master, and have changed since its backup. */
+async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}, bytes = 1) {
+  const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
+  const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
+  onTestFinished(async () => {
+    await deleteBackupsOf(fixture.app, t);
+    await removeByLabel(await fixture.engine(), t.id);
+  }, 60_000);
+  await send(fixture, t, [
+    ['SET', '{b}count', '1000'],
+    ['RPUSH', '{b}jobs', 'saved'],
+    ...Array.from({ length: 1000 }, (_, i) => ['SET', `{b}${i}`, randomBytes(bytes)]),
+  ]);
+  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  await send(fixture, t, [
+    ['SET', '{b}count', '0'],
+    ['DEL', '{b}jobs'],
+  ]);
+  return { t, backup, master: node(t, (one) => one === mastersOf(t)[0]) };
+}
+
+/** Runs `probe` before each step that changes something, and tells it whether the safety backup has begun. */
+function probing(probe: (isBegun: boolean) => Promise<void>): OperationContext & ReturnType<typeof work> {
+  const operation = work();
+  const isBegun = (): boolean => operation.steps.some((step) => step.startsWith('Taking a consistent'));
+  return { ...operation, proveLock: () => probe(isBegun()) };
+}
+
+describe('clients are locked out while data is replaced', { timeout: 180_000 }, () => {
+  testRows<[Shape, string, 'keys' | 'snapshots', Partial<Spec>]>([
+    ['sentinel', 'redis:7.0', 'snapshots', { auth: 'password' }],
+    forRelease(['replication', 'redis:6.2', 'keys', {}]),
+    forRelease(['cluster', 'valkey/valkey:9.1', 'keys', { auth: 'users' }]),
+    forRelease(['cluster', 'redis:8.8', 'snapshots', {}]),
+    forRelease(['sentinel', 'valkey/valkey:8.1', 'keys', { auth: 'users', tls: true }]),
+  ])(
+    '%s of %s, by %s, %j: nothing is read or written, and all users are as before',
+    async (shape, image, path, changes) => {
+      const { t, backup, master } = await prepared(shape, image, changes);
+      const isOld = image === 'redis:6.2';
+      const selector = isOld ? [] : ['(~{b}* +get +incr)'];
+      for (const one of dataNodes(t))
+        await fixture.run(
+          one,
+          'ACL',
+          'SETUSER',
+          'shop:web',
+          'on',
+          '>web',
+          '~x*',
+          '+@read',
+          '-keys',
+          ...selector,
+        );
+      const users = await usersOf(t);
+      const clients = dataNodes(t).map(clientOf);
+      const [web, worker, transaction] = [clientOf(master), clientOf(master), clientOf(master)];
+      await web.run(['AUTH', 'shop:web', 'web']);
+      await transaction.batch([['MULTI'], ['INCR', '{b}count']]);
+      await worker.run(['PING']);
+      let job: Promise<unknown> | undefined;
+      const lines = ['GET {b}count', 'INCR {b}count', 'DBSIZE', 'SCAN 0', 'EVAL return 0', 'FLUSHALL'];
+      const commands = [...lines, ...(isOld ? [] : ['FCALL f 0', 'FUNCTION LIST'])].map((line) =>
+        line.split(' '),
+      );
+      const replies = new Set<string>();
+      let executed: Promise<unknown> | undefined;
+      const operation = probing(async (isBegun) => {
+        // Not earlier, because a blocked client would make the restore copy keys.
+        job ??= worker.run(['BLPOP', '{b}jobs', '0'], 60_000).catch(errorMessage);
+        if (!isBegun) return;
+        for (const client of [web, ...clients])
+          for (const reply of await client.batch(commands))
+            replies.add(errorMessage(reply).split(' ')[0] ?? '');
+        executed ??= transaction.run(['EXEC']).catch(errorMessage);
+        await executed;
+      });
+
+      const restored = await restoreBackup(
+        fixture.monitor,
+        backup,
+        t.id,
+        operation,
+        path === 'keys' ? 1e9 : 0,
+      );
+      expect([restored, pathOf(operation)]).toEqual([{ keys: 1002, expired: 0 }, path]);
+      expect([...replies]).toEqual(['NOPERM']);
+      expect(String(await executed)).toContain('NOPERM');
+      expect(await job).toContain('connection lost');
+      expect([await run(master, 'INCR {b}count'), await run(master, 'LPOP {b}jobs')]).toEqual([
+        1001,
+        'saved',
+      ]);
+      expect(await usersOf(t)).toEqual(users);
+      expect(await readRestoreRecords(await fixture.engine())).not.toContainEqual(
+        expect.objectContaining({ topology: t.id }),
+      );
+      await fixture.expectHealthy(t.id);
+      expect(observedRole(node(fixture.get(t.id), ({ id }) => id === master.id))).toBe('master');
+    },
+  );
+
+  test('a canceled restore keeps every acknowledged write', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    const client = clientOf(master);
+    let acknowledged = 0;
+    let isWriting = true;
+    const writer = (async () => {
+      while (isWriting)
+        if (typeof (await client.batch([['INCR', '{b}count']], 30_000))[0] === 'number') acknowledged++;
+    })();
+    const operation = work((step, cancel) => step.startsWith('Checking keys') && cancel());
+    await expect(restoreBackup(fixture.monitor, backup, t.id, operation)).rejects.toThrow(Cancelled);
+    isWriting = false;
+    await writer;
+    expect(await run(master, 'INCR {b}count')).toBe(acknowledged + 1);
+  });
+
+  test('after a kill, the next command ends that, also in files and on a node that starts later', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0', { auth: 'password' }, 10_000);
+    const replica = node(t, (one) => observedRole(one) === 'replica');
+    const users = await usersOf(t);
+    const open = async (): Promise<string> => {
+      const notes: string[] = [];
+      await openTopology(fixture.app, t.id, work(), (note) => notes.push(render(note)));
+      return notes.join();
+    };
+    await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
+    await expect(run(master, 'GET {b}count')).rejects.toThrow('NOPERM');
+    const remarks: string[] = [];
+    const onRemark = (what: Text): void => void remarks.push(render(what));
+    await bringUp(fixture.app, existing(t.spec), { ...work(), onRemark });
+    expect(remarks.join()).toMatch(/can read and write again\.$/);
+    expect(fixture.get(t.id).unfinishedRestore).toBeUndefined();
+    expect(await run(master, 'GET {b}count')).toBe('0');
+
+    await restoreAndDie(backup.id, t.id, 'is loading its snapshot');
+    expect(JSON.stringify(await readRestoreRecords(await fixture.engine()))).not.toMatch(/[\da-f]{48}/);
+    await expect.poll(() => run(replica, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'no']);
+    await expect(run(master, 'CONFIG REWRITE')).rejects.toThrow('NOPERM');
+    // As a sentinel may.
+    for (const one of t.nodes) {
+      await run(one, 'ACL SETUSER default +config|rewrite');
+      await expect.poll(() => run(one, 'CONFIG REWRITE')).toBe('OK');
+    }
+    await killNodes(fixture.monitor, [replica.id], work());
+    expect(await open()).toContain('the data may be incomplete');
+    expect(await open()).toBe('');
+    await fixture.startAll(t.id);
+    await open();
+    expect(await usersOf(t)).toEqual(users);
+    for (const one of t.nodes) {
+      const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+      expect(file).not.toMatch(/-@write|-restore-|rdbcompression no/);
+    }
+    expect(fixture.get(t.id).unfinishedRestore?.backup).toContain(`${t.name} before`);
+  });
+
+  test('a server that rejects ACL is restored only if the loss is accepted', {
+    tags: ['release'],
+  }, async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    await run(master, 'ACL SETUSER default -acl|setuser');
+    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(LossRefused);
+    expect(await run(master, 'GET {b}count')).toBe('0');
+    const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, {
+      ...work(),
+      acceptLoss: true,
+    });
+    expect(remarks.map((one) => render(one)).join()).toContain('cannot be locked out');
+    expect(await run(master, 'GET {b}count')).toBe('1000');
+  });
+});

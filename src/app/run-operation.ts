@@ -7,6 +7,7 @@ import type { Effects, TopologySnapshot } from '../domain/model/snapshot';
 import { isReadOnly } from '../domain/model/sources';
 import { type Text, text } from '../domain/model/text';
 import type { OperationStart, Timelines } from '../monitor/timelines';
+import { endLeftLockouts } from '../operations/backup/admit-clients';
 import { refreshTimeSeries } from '../operations/nodes/refresh-time-series';
 import { rest } from '../operations/nodes/wait';
 import { clearEndedWork } from '../operations/removal/ended-work';
@@ -86,10 +87,14 @@ export async function runOperation<O extends OperationContext, T>(
       giveUp();
     }
   };
+  const admitClients = async (): Promise<void> => {
+    for (const note of await endLeftLockouts(monitor, topology.id)) (operation.onRemark ?? app.notify)(note);
+  };
   const told = async (own: O): Promise<T> => {
     if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
     // Other operations only read, or inject a fault.
     const changesNodes = exclusive === true || startsNodes;
+    await admitClients();
     const result = await (entry
       ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
       : acted(own)
@@ -98,6 +103,8 @@ export async function runOperation<O extends OperationContext, T>(
       if (changesNodes && !(error instanceof LockLost)) await refreshTimeSeries(monitor, topology.id);
       throw error;
     });
+    // A node that was down when a restore ended may have the lockout in its configuration file.
+    if (startsNodes) await admitClients();
     if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
     if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
     return result;

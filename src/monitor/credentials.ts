@@ -29,6 +29,7 @@ interface CredentialsOptions {
 export class Credentials {
   readonly #options: CredentialsOptions;
   readonly #passwords = new Map<string, Promise<Secrets>>();
+  readonly #loaders = new Map<string, Login>();
   readonly #authorities = new Map<string, Promise<string | undefined>>();
 
   constructor(options: CredentialsOptions) {
@@ -83,6 +84,8 @@ export class Credentials {
    * login.
    */
   async loginFor(engine: Engine, node: NodeSnapshot, topology: TopologySnapshot): Promise<Login | undefined> {
+    const loader = this.#loaders.get(topology.id);
+    if (loader && node.intended !== 'sentinel') return loader;
     const ours = this.#ownTopologyOf(node);
     const own = ours ?? (topology.origin === 'discovered' ? undefined : topology);
     if (!own) {
@@ -114,6 +117,12 @@ export class Credentials {
   remember(topologyId: string, { issuer, ...logins }: Secrets): void {
     this.#passwords.set(topologyId, Promise.resolve(logins));
     this.#authorities.set(topologyId, Promise.resolve(issuer?.certificate));
+  }
+
+  /** Makes new connections to the data nodes of a topology use this login, or the usual one again. */
+  logInAs(topologyId: string, loader: Login | undefined): void {
+    if (loader) this.#loaders.set(topologyId, loader);
+    else this.#loaders.delete(topologyId);
   }
 
   /** Stores the new certificate of a topology's authority. */

@@ -54,7 +54,7 @@ export interface EngineAccess {
 export interface NodeControl extends ServerAccess, EngineAccess {
   readonly credentials: Pick<
     Credentials,
-    'secretsOf' | 'loginOf' | 'loginFor' | 'authorityOf' | 'rememberAuthority' | 'forget'
+    'secretsOf' | 'loginOf' | 'loginFor' | 'authorityOf' | 'rememberAuthority' | 'logInAs' | 'forget'
   >;
   /** Lists the containers and queries every node. */
   refresh(): Promise<void>;
@@ -71,6 +71,8 @@ export interface Provisioner extends NodeControl {
   readonly discovery: Pick<Discovery, 'copyLogin'>;
   /** The user's settings for every container created. */
   containerSettings(): ContainerSettings;
+  /** Closes the shared connection to a node's server, so that the next one uses the current login. */
+  reopen(node: NodeSnapshot): void;
   beginMaking(topologyId: string, secrets: Secrets): void;
   endMaking(topologyId: string, proven: boolean): void;
   beginAdding(addition: string): void;

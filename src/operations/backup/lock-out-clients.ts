@@ -1,12 +1,10 @@
 /** Keeps clients from reading and writing while a topology's data is replaced (domain/topologies/backup/lockout.ts). */
 
-import { createHash, randomBytes } from 'node:crypto';
 import { beginLockout, type RestoreRecord } from '../../docker/records/restore-records';
 import { parseUsers, rolesIn } from '../../domain/model/config/server-settings';
 import { errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { addressOf, parseClientList } from '../../domain/model/parse/client-list';
-import type { Login } from '../../domain/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import {
@@ -24,6 +22,7 @@ import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../keys/ke
 import { ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { admitClients, runBatches, usersOf } from './admit-clients';
+import { type Loader, newLoader } from './loader';
 import type { RestoreTarget } from './restore-target';
 
 /** The nodes that clients must be locked out of, or why that is impossible. */
@@ -34,7 +33,7 @@ export interface LockoutPlan {
 
 /** Changes nothing. @throws NoRoute, NoReply */
 export async function planLockout(monitor: ServerAccess, topology: TopologySnapshot): Promise<LockoutPlan> {
-  // Nobody has been told yet that it is ready, and it never will be unless all of its seed is loaded.
+  // Its nodes have started with a lockout (create/seed-lockout.ts).
   if (topology.state === 'creating') return { nodes: [], losses: [] };
   const nodes = topology.nodes.filter(
     ({ answer }) => answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'loading'),
@@ -87,10 +86,7 @@ export async function withLockout<T>(
 ): Promise<{ result: T; problems: readonly Text[] }> {
   if (nodes.length === 0) return { result: await act(), problems: [] };
   const { topology } = to;
-  const loader = {
-    user: LOCKOUT_PREFIX + randomBytes(4).toString('hex'),
-    password: randomBytes(24).toString('hex'),
-  };
+  const loader = newLoader();
   const servers = nodes.map((node) => ({ ...node, connection: ownConnection(monitor, node) }));
   try {
     const locked = await settleAll(
@@ -129,7 +125,7 @@ export async function withLockout<T>(
 async function lockOut(
   server: Server,
   { shape }: TopologySnapshot,
-  { user, password }: Login & { user: string },
+  { user, passwordHash }: Loader,
 ): Promise<void> {
   // The restricted rules of an earlier lockout, whose record was deleted, must not be saved as the users' own.
   await runBatches(server, admissionCommands(await usersOf(server), LOCKOUT_PREFIX));
@@ -139,7 +135,6 @@ async function lockOut(
     commandsOf(server),
     shape === 'sentinel' || mayBeMonitored(server),
   ]);
-  const passwordHash = createHash('sha256').update(password).digest('hex');
   const loader = { name: user, passwordHash, like: String(like) };
   const denied = [...denyingRules(commands), ...unsavableRules(commands ?? [], hasSentinels)];
   await runBatches(server, lockoutCommands(users, loader, denied));

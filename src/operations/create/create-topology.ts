@@ -35,10 +35,12 @@ import {
   type Plan,
   planTopology,
 } from '../../domain/topologies/create/plan-topology';
+import { canLockOut } from '../../domain/topologies/create/seed-lockout';
 import { specProblems } from '../../domain/topologies/create/validate-spec';
 import { writeExercise } from '../../monitor/exercise-volumes';
 import type { Provisioner, TopologyReader } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
+import { newLoader } from '../backup/loader';
 import {
   assertTls,
   fetchImage,
@@ -57,6 +59,7 @@ import { sharedPorts } from './choose-ports';
 import { ServerEnded, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
 import { launchNodes } from './launch-nodes';
+import { admitAfterSeed, lockedPlan } from './seed-lockout';
 
 /** How long the readiness checks may take to pass once the nodes are connected, in ms. */
 export const PROOF_MS = 20_000;
@@ -145,6 +148,8 @@ async function createOnce(
     await proveCreator(work, id, spec.name);
   };
   monitor.beginMaking(id, secrets);
+  const loader = loadData && canLockOut(spec) ? newLoader() : undefined;
+  monitor.credentials.logInAs(id, loader);
   const connections: NodeConnection[] = [];
   const containers = monitor.containerSettings();
   let proven = false;
@@ -175,7 +180,8 @@ async function createOnce(
         );
       }
       const launching = {
-        ...plan,
+        ...(loader ? lockedPlan(plan, loader) : plan),
+        loader,
         topologyId: id,
         file,
         start,
@@ -200,6 +206,7 @@ async function createOnce(
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await proveLock();
     await loadData?.(id, { ...operation, proveLock });
+    if (loader) await admitAfterSeed(monitor, id, loader);
     // With loaded data, every node gets the mark.
     // Otherwise, removing the first node would remove the only evidence that the loading has finished.
     if (loadData) for (const node of made) await markComplete(engine, [node]);
@@ -221,6 +228,7 @@ async function createOnce(
     throw onUntestedVersion(error, spec.image, await serverVersionOf(engine, spec.image, NEVER));
   } finally {
     for (const connection of connections) connection.close();
+    monitor.credentials.logInAs(id, undefined);
     await work.release();
     monitor.endMaking(id, proven);
     await monitor.relistAfterwards();

@@ -15,7 +15,7 @@ import { assertHolder, startNewHolder } from '../../docker/networks/shared-netwo
 import { MARKED_CONTAINER, markFile } from '../../docker/records/temporary-marks';
 import { writeVolumeLabels } from '../../docker/volumes/node-volumes';
 import type { OperationContext } from '../../domain/model/operation-context';
-import { ownLogin, type Secrets } from '../../domain/model/secrets';
+import { type Login, ownLogin, type Secrets } from '../../domain/model/secrets';
 import type { ContainerFacts } from '../../domain/model/snapshot';
 import { type Spec, sharesNetwork } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
@@ -51,6 +51,8 @@ interface LaunchOptions {
   readonly temporary?: boolean;
   /** The port on which the first node is published, if its own has to stay free on the host. */
   readonly firstPublishedAs?: number | undefined;
+  /** The only user who may read and write, if the nodes start with a lockout (seed-lockout.ts). */
+  readonly loader?: Login | undefined;
 }
 
 /** Creates and starts the containers of all nodes. @param opened receives each connection, for the caller to close */
@@ -85,7 +87,7 @@ export async function launchNodes(
     const publishedPort = otherHostPort(what, node) ?? node.port;
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
     const place = { ...node, container };
-    members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate));
+    members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate, what.loader));
   });
   await settleAll<unknown>([holderUp, launched, preloadClient()]);
   return what.nodes.flatMap((node) => members.get(node) ?? []);
@@ -117,9 +119,10 @@ export function connectTo(
   secrets: Secrets,
   opened: NodeConnection[],
   authority: string | undefined,
+  loader?: Login,
 ): NodeHandle {
   const { name, role, shard, machine, port, container } = node;
-  const login = ownLogin(secrets, role);
+  const login = loader && role !== 'sentinel' ? loader : ownLogin(secrets, role);
   const tls = authority === undefined ? undefined : { authority, name: container.name };
   const target = serverTarget(
     engine,

@@ -1,6 +1,13 @@
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Redis, type RedisOptions } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { exportBackup } from '../../../src/app/backup/backup';
+import { prepareSeed } from '../../../src/app/backup/seed';
 import { bringUp } from '../../../src/app/create/bring-up';
+import { createTopology } from '../../../src/app/create/create';
 import { openTopology } from '../../../src/app/topologies';
 import { readFile } from '../../../src/docker/files/files';
 import { readRestoreRecords } from '../../../src/docker/records/restore-records';
@@ -18,6 +25,7 @@ import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ownConnection } from '../../../src/operations/nodes/node-handle';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import type { NodeConnection } from '../../../src/redis/connection';
+import { endLockouts } from '../../../src/ui/commands/files/end-lockouts';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { node, work } from '../../fixtures/fixture';
@@ -192,8 +200,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await killNodes(fixture.monitor, [replica.id], work());
     expect(await open()).toContain('the data may be incomplete');
     expect(await open()).toBe('');
-    await fixture.startAll(t.id);
-    await open();
+    await bringUp(fixture.app, existing(t.spec), work());
     expect(await usersOf(t)).toEqual(users);
     for (const one of t.nodes) {
       const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
@@ -201,6 +208,69 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     }
     expect(fixture.get(t.id).unfinishedRestore?.backup).toContain(`${t.name} before`);
   });
+
+  test('the editor ends it without a command', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
+    await fixture.monitor.relist();
+    const notes: string[] = [];
+    await endLockouts({ monitor: fixture.monitor, notify: (note) => void notes.push(render(note)) });
+    expect(notes.join()).toContain('can read and write again');
+    expect(await run(master, 'INCR {b}count')).toBe(1);
+  });
+
+  testRows<[Shape, string, Partial<Spec>]>([
+    ['replication', 'redis:8.0', {}],
+    forRelease(['sentinel', 'redis:6.2', { auth: 'password' }]),
+    forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users' }]),
+  ])(
+    '%s of %s, %j: a client that waits for a new topology first sees all of its seed',
+    async (shape, image, changes) => {
+      const source = await prepared('replication', image);
+      const folder = mkdtempSync(join(tmpdir(), 'seed-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const { files } = await exportBackup(fixture.monitor, source.backup, folder, work());
+      const spec = await fixture.spec(shape, image, {
+        ...(shape !== 'cluster' && { replicas: 1 }),
+        ...changes,
+      });
+      const login: RedisOptions =
+        spec.auth === 'none'
+          ? {}
+          : { password: 'a +secret', ...(spec.auth === 'users' && { username: 'app' }) };
+      const client = new Redis({
+        port: spec.firstPort,
+        ...login,
+        retryStrategy: () => 5,
+        maxRetriesPerRequest: 0,
+      });
+      client.on('error', (error: Error) => fixture.monitor.log.debug(error.message));
+      onTestFinished(() => client.disconnect());
+      const replies: (number | string)[] = [];
+      let isWriting = true;
+      const writer = (async () => {
+        while (isWriting) replies.push(await client.incr('{b}count').catch(errorMessage));
+      })();
+
+      const loadData = await prepareSeed(fixture.app, { paths: files });
+      const id = await createTopology(fixture.app, spec, login.password, work(), undefined, {
+        loadData,
+      }).finally(() => {
+        isWriting = false;
+      });
+      onTestFinished(async () => removeByLabel(await fixture.engine(), id), 60_000);
+      await writer;
+      expect(replies).toContainEqual(expect.stringContaining('NOPERM'));
+      const counts = [...replies.filter((reply) => typeof reply === 'number'), await client.incr('{b}count')];
+      expect(counts).toEqual(counts.map((_, i) => 1001 + i));
+      for (const one of dataNodes(fixture.get(id))) {
+        expect(one.answer.kind).toBe('data');
+        const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+        expect(file).not.toMatch(/-@read|-@write|-restore-/);
+      }
+      await fixture.expectHealthy(id);
+    },
+  );
 
   test('a server that rejects ACL is restored only if the loss is accepted', {
     tags: ['release'],

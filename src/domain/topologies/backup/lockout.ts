@@ -54,7 +54,7 @@ export const unsavableRules = (commands: readonly KnownCommand[], hasSentinels: 
  * -@all, and puts the selectors last.
  * @param added rules to append to each list
  */
-function commandRules(rules: readonly string[], added: readonly string[] = []): string[] {
+export function commandRules(rules: readonly string[], added: readonly string[] = []): string[] {
   const [root = '', ...selectors] = rules.join(' ').split(/ (?=\()/);
   return [
     ...root.split(' ').filter((rule) => /^[+-]/.test(rule)),

@@ -8,7 +8,7 @@ const triedAt = new Map<string, number>();
 const RETRY_MS = 30_000;
 
 /** Lets in the clients that interrupted restores have locked out, and tells the user. @throws Failure */
-export async function endLockouts(context: CommandContext): Promise<void> {
+export async function endLockouts(context: Pick<CommandContext, 'monitor' | 'notify'>): Promise<void> {
   const { monitor } = context;
   for (const topology of monitor.store.topologies) {
     const isDue = monitor.now() - (triedAt.get(topology.id) ?? 0) > RETRY_MS;

@@ -15,6 +15,7 @@ import { containerOf } from '../../domain/model/topology';
 import { holdsIn } from '../../domain/topologies/take-down/records';
 import { ofName } from '../../monitor/known-topologies';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
+import { endLeftLockouts } from '../backup/admit-clients';
 import { choosePorts } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
@@ -77,6 +78,8 @@ export async function bringUp(
     });
     remarks.push(...said);
     await confirmStarted(monitor, ids, operation);
+    // A node that starts with the lockout of a restore would never pass the checks below.
+    for (const what of await endLeftLockouts(monitor, there.id)) remarks.push({ node: ids[0] ?? '', what });
   }
   if ((await readSentinelPauses(engine, there)).length > 0) {
     const resume = (own: OperationContext) => resumeSentinels(monitor, there.id, own);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis, type RedisOptions } from 'ioredis';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { exportBackup } from '../../../src/app/backup/backup';
 import { prepareSeed } from '../../../src/app/backup/seed';
 import { bringUp } from '../../../src/app/create/bring-up';
@@ -57,7 +57,8 @@ async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}
   const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
   const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
   onTestFinished(async () => {
-    await deleteBackupsOf(fixture.app, t);
+    // The temporary server of a killed restore takes a moment to end, and mounts the backup until then.
+    await vi.waitFor(() => deleteBackupsOf(fixture.app, t), 30_000);
     await removeByLabel(await fixture.engine(), t.id);
   }, 60_000);
   await send(fixture, t, [

@@ -1,7 +1,8 @@
 // What every command may need, and hardly any does. One import() for all of it keeps the bundler from splitting the rest
 // into many small files.
-export { endLeftLockouts } from '../operations/backup/admit-clients';
+
 export { undoInterruptedDrill } from '../operations/drill/undo-interrupted-drill';
+export { endLeftLockouts } from '../operations/lockout/admit-clients';
 export { findData, importData } from './backup/backup';
 export { runOperation } from './run-operation';
 export { loadTopologyFile } from './topology-file/load-topology-file';

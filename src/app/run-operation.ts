@@ -7,7 +7,7 @@ import type { Effects, TopologySnapshot } from '../domain/model/snapshot';
 import { isReadOnly } from '../domain/model/sources';
 import { type Text, text } from '../domain/model/text';
 import type { OperationStart, Timelines } from '../monitor/timelines';
-import { endLeftLockouts } from '../operations/backup/admit-clients';
+import { endLeftLockouts } from '../operations/lockout/admit-clients';
 import { refreshTimeSeries } from '../operations/nodes/refresh-time-series';
 import { rest } from '../operations/nodes/wait';
 import { clearEndedWork } from '../operations/removal/ended-work';

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { TopologySnapshot, UnfinishedRestore } from '../../domain/model/snapshot';
 import { isRecord, parseJson } from '../../domain/model/util/json';
-import { LOCKOUT_PREFIX } from '../../domain/topologies/backup/lockout';
+import { LOCKOUT_PREFIX } from '../../domain/topologies/lockout/lockout';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
 import {

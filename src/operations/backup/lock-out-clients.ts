@@ -1,4 +1,4 @@
-/** Keeps clients from reading and writing while a topology's data is replaced (domain/topologies/backup/lockout.ts). */
+/** Keeps clients from reading and writing while a topology's data is replaced (domain/topologies/lockout/lockout.ts). */
 
 import { beginLockout, type RestoreRecord } from '../../docker/records/restore-records';
 import { parseUsers, rolesIn } from '../../domain/model/config/server-settings';
@@ -14,15 +14,15 @@ import {
   LOCKOUT_PREFIX,
   lockoutCommands,
   unsavableRules,
-} from '../../domain/topologies/backup/lockout';
+} from '../../domain/topologies/lockout/lockout';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../keys/keyspace';
+import { admitClients, runBatches, usersOf } from '../lockout/admit-clients';
+import { type Loader, newLoader } from '../lockout/loader';
 import { ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { admitClients, runBatches, usersOf } from './admit-clients';
-import { type Loader, newLoader } from './loader';
 import type { RestoreTarget } from './restore-target';
 
 /** The nodes that clients must be locked out of, or why that is impossible. */

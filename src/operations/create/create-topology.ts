@@ -40,7 +40,6 @@ import { specProblems } from '../../domain/topologies/create/validate-spec';
 import { writeExercise } from '../../monitor/exercise-volumes';
 import type { Provisioner, TopologyReader } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
-import { newLoader } from '../backup/loader';
 import {
   assertTls,
   fetchImage,
@@ -49,6 +48,7 @@ import {
   serverStartOf,
   serverVersionOf,
 } from '../images/inspect-image';
+import { newLoader } from '../lockout/loader';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';

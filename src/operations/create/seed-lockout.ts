@@ -3,12 +3,12 @@
 import { posix } from 'node:path';
 import { existing } from '../../domain/model/failure';
 import { dataNodes } from '../../domain/model/topology';
-import { admissionCommands } from '../../domain/topologies/backup/lockout';
 import { DATA_CONF, type Plan } from '../../domain/topologies/create/plan-topology';
 import { withSeedLockout } from '../../domain/topologies/create/seed-lockout';
+import { admissionCommands } from '../../domain/topologies/lockout/lockout';
 import type { Provisioner } from '../../monitor/roles';
-import { runBatches, usersOf } from '../backup/admit-clients';
-import type { Loader } from '../backup/loader';
+import { runBatches, usersOf } from '../lockout/admit-clients';
+import type { Loader } from '../lockout/loader';
 import { ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 

@@ -1,12 +1,12 @@
 /**
  * Clients can connect as soon as a server starts, and a seed would replace what they write. So the data nodes of a seeded
- * topology start with the lockout of a restore (backup/lockout.ts) in their configuration files.
+ * topology start with the lockout of a restore (lockout/lockout.ts) in their configuration files.
  */
 
 import { directivesIn } from '../../model/config/directives';
 import { configString } from '../../model/quoting';
 import type { Spec } from '../../model/spec';
-import { commandRules, denyingRules } from '../backup/lockout';
+import { commandRules, denyingRules } from '../lockout/lockout';
 import { passwordIn } from './server-config';
 
 /** Ending a lockout takes both commands. */

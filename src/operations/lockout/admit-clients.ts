@@ -1,4 +1,4 @@
-/** Ends the lockout of a restore (domain/topologies/backup/lockout.ts), whichever process began it. */
+/** Ends the lockout of a restore (domain/topologies/lockout/lockout.ts), whichever process began it. */
 
 import { posix } from 'node:path';
 import { readFile } from '../../docker/files/files';
@@ -13,7 +13,7 @@ import { errorMessage, Failure } from '../../domain/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import { admissionCommands, type Users } from '../../domain/topologies/backup/lockout';
+import { admissionCommands, type Users } from '../../domain/topologies/lockout/lockout';
 import type { NodeControl } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { type Command, infoOf, listOf, runIn, type Server, settingOf } from '../keys/keyspace';

@@ -8,7 +8,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['addresses|verify-by-address', 'addresses/', 'addresses'],
   ['apply|update-file', 'apply/ cli/apply cli/dry-run', 'apply update-file'],
   [
-    'backup|restore|seed|rdb|operations/snapshots',
+    'backup|restore|lockout|seed|rdb|operations/snapshots',
     'backup/ cli/seed data-safety/standing-still',
     'saved-data',
   ],

@@ -50,7 +50,7 @@ export async function loadSnapshot<T>(
   const resume = await pauseCompression(monitor, shard.compresses ? [] : [master, ...replicas]);
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
-    const loaded = await reload(master, file.install, operation, isExpendable);
+    const loaded = await reload(monitor, master, file.install, operation, isExpendable);
     if (isExpendable) await rewriteAfterSync(master, replicas.length, operation.signal);
     const { history } = loaded;
     const following = settleAll(replicas.map((replica) => follows(monitor, replica, master, history)));

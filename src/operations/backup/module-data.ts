@@ -12,7 +12,7 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import { isKnownModule } from '../../domain/model/parse/beside-keys';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import type { NodeControl } from '../../monitor/roles';
+import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { indexesOf } from '../keys/beside-keys';
 import { deleteKeys, fieldOf, runIfKnown, runIn, type Server } from '../keys/keyspace';
 import { dumpFileOf } from '../snapshots/consistent-save';
@@ -29,6 +29,7 @@ export type ModuleDataPlan =
 
 /** Decides how the masters get the backup's module data, and names what they cannot get. Changes nothing. */
 export async function planModuleData(
+  monitor: ServerAccess,
   from: readonly LoadedServer[],
   to: RestoreTarget,
   modules: readonly Module[],
@@ -39,7 +40,7 @@ export async function planModuleData(
   const isNeeded = fullest !== undefined && (hasUnknown || fullest.indexes.length > 0);
   const current = (await Promise.all(to.masters.map(indexesOf))).flat();
   if (!isNeeded && current.length === 0) return { plan: { kind: 'flush' }, losses: [] };
-  const allowed = await Promise.all(to.masters.map((master) => allowsDebug(master)));
+  const allowed = await Promise.all(to.masters.map((master) => allowsDebug(monitor, master)));
   if (allowed.includes(false)) {
     const lost = await indexesLackingIn(to.masters, from);
     const loss = text(
@@ -117,6 +118,6 @@ async function loadSnapshot(
   const { folder, file } = await dumpFileOf(master);
   const owner = await ownerOfFolder(engine, id, folder, signal);
   const files = [{ path: file, content, mode: 0o644, uid: 0, gid: 0, ...owner }];
-  await reload(master, () => putFiles(engine, id, folder, files, { signal }), operation);
+  await reload(monitor, master, () => putFiles(engine, id, folder, files, { signal }), operation);
   await rewritten(master, signal);
 }

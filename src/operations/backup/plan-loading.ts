@@ -120,7 +120,7 @@ export async function unfitServers(
   { master, replicas }: Omit<ShardLoad, 'source'>,
 ): Promise<string | undefined> {
   const [user] = await tryIn(master, 0, [['ACL', 'WHOAMI']]);
-  if (!(await mayRun(master, String(user), COMMANDS)) || !(await allowsDebug(master)))
+  if (!(await mayRun(master, String(user), COMMANDS)) || !(await allowsDebug(monitor, master)))
     return 'a command is not allowed';
   const info = await infoOf(master);
   if (Number(info.get('connected_slaves')) !== replicas.length) return 'it has other replicas than expected';

@@ -1,6 +1,7 @@
 import { Failure } from '../../domain/model/failure';
 import { type Text, text } from '../../domain/model/text';
 import type { BackupShard } from '../../domain/topologies/backup/backup';
+import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import type { Libraries } from '../keys/beside-keys';
 import { sum, tryIn } from '../keys/keyspace';
@@ -27,6 +28,7 @@ export interface RestorePlan {
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
 export async function planRestore(
+  monitor: ServerAccess,
   from: readonly LoadedServer[],
   to: RestoreTarget,
   modules: readonly Module[],
@@ -36,7 +38,7 @@ export async function planRestore(
   await refuseDatabases(from, to);
   for (const server of from) await proveReadable(server, signal);
   const functions = await planFunctions(from);
-  const moduleData = await planModuleData(from, to, modules);
+  const moduleData = await planModuleData(monitor, from, to, modules);
   const rules = await dropUnrestorableRules(from, to, modules, signal);
   return {
     from,

@@ -4,6 +4,8 @@ import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { text } from '../../domain/model/text';
+import type { ServerAccess } from '../../monitor/roles';
+import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';
 import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../keys/keyspace';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -14,9 +16,18 @@ import type { Master } from './restore-target';
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */
 export const REPLICAS_MS = 30_000;
 
-/** Connects from inside the container, as `enable-debug-command local` requires. */
-async function locally<T>({ name, connectLocally }: Master, act: (server: Server) => Promise<T>): Promise<T> {
-  const connection = connectLocally();
+/**
+ * Connects from inside the container, as `enable-debug-command local` requires. Not as the loader of a lockout: deleting
+ * that user would drop the commands that wait behind a reload.
+ */
+async function locally<T>(
+  monitor: ServerAccess,
+  { name, node }: Master,
+  act: (server: Server) => Promise<T>,
+): Promise<T> {
+  const target = monitor.targetTo(node.id);
+  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+  const connection = new NodeConnection({ ...target, address: undefined, published: undefined });
   try {
     return await act({ name, connection });
   } finally {
@@ -24,9 +35,9 @@ async function locally<T>({ name, connectLocally }: Master, act: (server: Server
   }
 }
 
-export async function allowsDebug(master: Master): Promise<boolean> {
+export async function allowsDebug(monitor: ServerAccess, master: Master): Promise<boolean> {
   try {
-    const [help] = await locally(master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
+    const [help] = await locally(monitor, master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
     return Array.isArray(help);
   } catch (error) {
     // It does not listen on its loopback address.
@@ -56,12 +67,13 @@ export interface Reloaded {
  * @throws Failure, Cancelled
  */
 export function reload(
+  monitor: ServerAccess,
   master: Master,
   putFile: () => Promise<void>,
   { signal, proveLock }: OperationContext,
   isExpendable = false,
 ): Promise<Reloaded> {
-  return locally(master, async (server) => {
+  return locally(monitor, master, async (server) => {
     const verifies = (await settingOf(server, 'rdbchecksum')) === 'yes';
     await idle(master, signal);
     const before = await infoOf(server, 'persistence');
@@ -69,7 +81,8 @@ export function reload(
     await proveLock?.();
     await putFile();
     await proveLock?.();
-    historyOf(master, await infoOf(server, 'replication'));
+    // As the loader, which fails if clients have been let in again.
+    historyOf(master, await infoOf(master, 'replication'));
     const commands = [
       // First, so that a master that is replaced while it loads cannot continue its successor's history.
       ['DEBUG', 'CHANGE-REPL-ID'],

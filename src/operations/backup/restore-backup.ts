@@ -157,7 +157,7 @@ async function withPlan<T>(
 ): Promise<T> {
   const [first] = to.masters;
   const modules = await loadedModules(first);
-  if (!backup) return act(await planRestore([], to, modules, [], signal), []);
+  if (!backup) return act(await planRestore(monitor, [], to, modules, [], signal), []);
   const engine = await monitor.connect();
   const image = await imageOf(
     engine,
@@ -168,7 +168,7 @@ async function withPlan<T>(
     const { from, overlaps } = backup.imported
       ? await removeOverlap(loaded, signal)
       : await removeHiddenDuplicates(loaded, backup.shards, signal);
-    return act(await planRestore(from, to, modules, backup.shards, signal), overlaps);
+    return act(await planRestore(monitor, from, to, modules, backup.shards, signal), overlaps);
   });
 }
 

@@ -7,15 +7,12 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot
 import { text } from '../../domain/model/text';
 import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
-import type { Target } from '../../redis/dial';
 import { runIn, type Server } from '../keys/keyspace';
 import { settleAll } from '../nodes/wait';
 import type { DataMasters } from './data-masters';
 
 export interface Master extends Server {
   readonly node: NodeSnapshot;
-  /** A further connection as the same user, from inside its container, which the caller closes. @throws Failure */
-  connectLocally(): NodeConnection;
 }
 
 /** The masters that a backup is restored to. */
@@ -36,19 +33,14 @@ export interface RestoreTarget {
  */
 export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: DataMasters): RestoreTarget {
   let user: Login | undefined;
-  const connect = ({ id, name }: NodeSnapshot, route: Partial<Target> = {}): NodeConnection => {
+  const connect = ({ id, name }: NodeSnapshot): NodeConnection => {
     const target = monitor.targetTo(id);
     if (!target) throw new Failure(text('Node {0} no longer exists.', name));
     const login = async (): Promise<Login | undefined> => user ?? target.login?.();
-    return new NodeConnection({ ...target, ...route, clientName: RESTORE_CLIENT, login });
+    return new NodeConnection({ ...target, clientName: RESTORE_CLIENT, login });
   };
   const [first, ...others] = nodes.map(
-    (node): Master => ({
-      node,
-      name: node.name,
-      connection: connect(node),
-      connectLocally: () => connect(node, { address: undefined, published: undefined }),
-    }),
+    (node): Master => ({ node, name: node.name, connection: connect(node) }),
   );
   if (!first) throw new Failure(text('{0} has no responding master', topology.name));
   const masters = [first, ...others] as const;

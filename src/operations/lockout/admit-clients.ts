@@ -79,18 +79,22 @@ export async function admitClients(
   const admit = async (locked: LockedNode): Promise<boolean> => {
     const node = topology.nodes.find(({ id }) => id === locked.id);
     if (!node) return false;
-    try {
-      if (node.container?.state === 'running')
-        return await admitTo(monitor, node, record.lockout.loader, locked.compression);
-    } catch (error) {
-      if (!isServerTrouble(error) && !(error instanceof Failure)) throw error;
-      problems.push(
+    const report = (why: string | Text): void =>
+      void problems.push(
         text(
           'After a restore or import, {0} may still refuse reads and writes ({1}). The next operation on the topology tries again to allow them.',
           node.name,
-          errorMessage(error),
+          why,
         ),
       );
+    try {
+      if (node.container?.state === 'running')
+        return await admitTo(monitor, node, record.lockout.loader, locked.compression);
+      // Only once: the record has no creator after the first attempt.
+      if (node.container?.state === 'paused' && record.creator !== undefined) report(text('paused'));
+    } catch (error) {
+      if (!isServerTrouble(error) && !(error instanceof Failure)) throw error;
+      report(errorMessage(error));
     }
     remaining.push(locked);
     return false;

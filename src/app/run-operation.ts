@@ -103,8 +103,8 @@ export async function runOperation<O extends OperationContext, T>(
       if (changesNodes && !(error instanceof LockLost)) await refreshTimeSeries(monitor, topology.id);
       throw error;
     });
-    // A node that was down when a restore ended may have the lockout in its configuration file.
-    if (startsNodes) await admitClients();
+    // A node that was paused or down when a restore ended may come back with its lockout.
+    if (changesNodes || entry?.gathers.includes('unpause')) await admitClients();
     if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
     if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
     return result;

@@ -5,6 +5,7 @@ import { expect, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Spec } from '../../../src/domain/model/spec';
 import { dataNodes, observedRole, topologyStructure } from '../../../src/domain/model/topology';
+import { LOCKOUT_PREFIX } from '../../../src/domain/topologies/lockout/lockout';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 
 /** It loads no modules, so its servers start fastest. */
@@ -87,10 +88,18 @@ export class Subject {
     }
   }
 
+  /** A restore that the worker is in the middle of has locked us out, and puts the rules back when it ends. */
+  async #keysOn(node: NodeSnapshot): Promise<unknown> {
+    const users = this.worker ? String(await this.send(node, 'ACL', 'USERS')) : '';
+    if (users.includes(LOCKOUT_PREFIX))
+      await this.send(node, 'ACL', 'SETUSER', String(await this.send(node, 'ACL', 'WHOAMI')), '+keys');
+    return this.send(node, 'KEYS', '*');
+  }
+
   /** The keys that the responding masters have. */
   async readKeys(): Promise<string[]> {
     const masters = await this.withRole('master');
-    return (await Promise.all(masters.map((node) => this.send(node, 'KEYS', '*')))).flat() as string[];
+    return (await Promise.all(masters.map((node) => this.#keysOn(node)))).flat() as string[];
   }
 
   async expectKeys(keys: readonly string[]): Promise<void> {
@@ -104,7 +113,7 @@ export class Subject {
   /** Asks only the nodes that were masters when it was last looked at, which is enough if nothing has changed. */
   async expectKeysUntouched(): Promise<void> {
     const masters = this.#listed?.nodes.filter((node) => observedRole(node) === 'master') ?? [];
-    const keys = await Promise.all(masters.map((node) => this.send(node, 'KEYS', '*')));
+    const keys = await Promise.all(masters.map((node) => this.#keysOn(node)));
     if (masters.length > 0) expect(keys.flat()).toEqual(expect.arrayContaining([...this.keys]));
   }
 

@@ -12,6 +12,7 @@ import {
   finishTopology as finish,
   waitReady as wait,
 } from '../../operations/lifecycle/bring-up';
+import { refuseWhileRestoring } from '../../operations/lockout/admit-clients';
 import { createAgain } from '../../operations/rebuild/create-again';
 import { tiltRemarks } from '../../operations/verify/tilted-sentinels';
 import type { Application } from '../application';
@@ -34,6 +35,7 @@ export async function waitReady(
   operation: OperationContext,
   nodes: 'all' | 'running' = 'all',
 ): Promise<void> {
+  await refuseWhileRestoring(monitor, topology);
   await wait(monitor, topology.id, READY_MS, operation, nodes);
   await waitForPorts(monitor, topology.id, operation);
 }

@@ -3,6 +3,7 @@ import { type Check, failedCheck } from '../../domain/model/checks';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
+import { isRestoring, lockedOut } from '../../operations/lockout/admit-clients';
 import { verifyTopology as runChecks } from '../../operations/verify/verify-topology';
 import type { Application } from '../application';
 import { diagnoseTopology } from '../findings/diagnose';
@@ -23,7 +24,9 @@ export async function verifyTopology(
   writes: boolean,
   operation: OperationContext,
 ): Promise<Verification> {
-  const working = await runChecks(app.monitor, topology.id, operation, writes);
+  const isLockedOut = await isRestoring(app.monitor, topology.id);
+  const working = await runChecks(app.monitor, topology.id, operation, writes && !isLockedOut);
+  if (isLockedOut) working.push({ what: lockedOut(topology.name), outcome: 'failed', evidence: [] });
   const { conditions = [], findings = [] } =
     topology.shape === 'replication'
       ? {}

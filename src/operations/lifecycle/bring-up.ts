@@ -20,7 +20,7 @@ import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
 import { createTopology, type LoadData, markComplete, PROOF_MS } from '../create/create-topology';
 import { releaseHolds } from '../holds/release-holds';
-import { endLeftLockouts } from '../lockout/admit-clients';
+import { endLeftLockouts, refuseWhileRestoring } from '../lockout/admit-clients';
 import { nodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeries } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
@@ -86,6 +86,7 @@ export async function bringUp(
     remarks.push(...(await (operation.withLock ? operation.withLock(resume) : resume(operation))));
   }
   if (there.exercise) assertPossible(await monitor.query(there.id), 'wait');
+  await refuseWhileRestoring(monitor, there);
   operation.step(text('Waiting until {0} is ready', there.name));
   await waitReady(monitor, there.id, READY_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.

@@ -14,7 +14,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot
 import { type Text, text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
 import { admissionCommands, type Users } from '../../domain/topologies/lockout/lockout';
-import type { NodeControl } from '../../monitor/roles';
+import type { EngineAccess, NodeControl } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { type Command, infoOf, listOf, runIn, type Server, settingOf } from '../keys/keyspace';
 import { isServerTrouble, ownConnection } from '../nodes/node-handle';
@@ -146,4 +146,20 @@ async function savingCommands(
     : undefined;
   if (!content?.includes(loader)) return [];
   return [aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']];
+}
+
+/** Whether a restore that has not given up keeps clients from a topology's data. @throws Failure */
+export const isRestoring = async (monitor: EngineAccess, topologyId: string): Promise<boolean> =>
+  (await readLockouts(await monitor.connect(), topologyId)).some(({ creator }) => creator !== undefined);
+
+export const lockedOut = (topology: string): Text =>
+  text('Clients cannot use {0} during a restore', topology);
+
+/** A restore may take far longer than anybody waits for a topology to be ready. @throws Failure */
+export async function refuseWhileRestoring(
+  monitor: EngineAccess,
+  { id, name }: TopologySnapshot,
+): Promise<void> {
+  if (await isRestoring(monitor, id))
+    throw new Failure(lockedOut(name), { next: text('Try again when the restore has finished.') });
 }

@@ -35,14 +35,14 @@ export type Outcome = (typeof OUTCOMES)[number];
 const TABLE = `
                  | healthy stopped 1-stopped 1-gone volumes early late reuse killed interrupted restoring half-moved exercise elsewhere address
 run              | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-up               | ok      ok      ok        ok     ok      ok    ok   ok    ok     warn        ok        ok         no       ok        no
+up               | ok      ok      ok        ok     ok      ok    ok   ok    ok     warn        no        ok         no       ok        no
 down             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          no        ok         ok       no        no
 remove-engine    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
 apply            | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         no       no        no
 ls               | ok      warn    warn      ok     warn    warn  warn warn  ok     warn        ok        warn       warn     ok        ok
 status           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        ok        fail       fail     ok        ok
 diagnose         | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
-verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        ok        fail       fail     ok        ok
+verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        ok
 repair           | noop    no      no        noop   ok      ok    no   noop  noop   fail        noop      ok         noop     noop      no
 lint             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
 env              | ok      no      ok        ok     no      no    warn ok    ok     warn        ok        ok         ok       ok        no
@@ -56,7 +56,7 @@ restart --wait   | ok      ok      ok        ok     ok      ok    no   ok    ok 
 kill             | ok      noop    ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no
 pause            | ok      no      ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no
 unpause          | noop    noop    noop      noop   noop    noop  noop noop  noop   noop        noop      noop       noop     noop      no
-unpause --wait   | noop    no      noop      noop   no      no    no   noop  noop   noop        noop      noop       no       noop      no
+unpause --wait   | noop    no      noop      noop   no      no    no   noop  noop   noop        no        noop       no       noop      no
 failover         | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no
 reshard          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       n/a       no
 rebalance        | noop    no      noop      noop   no      no    no   noop  noop   noop        noop      no         no       n/a       no
@@ -73,7 +73,7 @@ remove-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok 
 export           | ok      no      no        ok     no      no    warn ok    ok     ok          ok        ok         warn     ok        no
 export --format  | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        no
 explain          | ok      ok      ok        ok     warn    warn  warn ok    ok     ok          ok        ok         ok       ok        no
-report           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        ok        fail       fail     ok        no
+report           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        no
 completion       | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
 mcp              | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
 `;

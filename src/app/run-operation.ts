@@ -88,6 +88,7 @@ export async function runOperation<O extends OperationContext, T>(
     }
   };
   const admitClients = async (): Promise<void> => {
+    if (!monitor.store.get(topology.id)?.hasLockout) return;
     for (const note of await endLeftLockouts(monitor, topology.id)) (operation.onRemark ?? app.notify)(note);
   };
   const told = async (own: O): Promise<T> => {

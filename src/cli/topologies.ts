@@ -156,8 +156,11 @@ async function topologyOrHome(
   try {
     return [await topologyFor(invocation, wanted), wanted];
   } catch (error) {
-    if (!(error instanceof NodeInsteadOfTopology) || !isReadingCommand(command)) throw error;
-    const [{ name }, another] = error.homes;
+    if (!(error instanceof NodeInsteadOfTopology)) throw error;
+    const [{ name, topology }, another] = error.homes;
+    // Without its network, such a container looks like a topology of its own to whoever wants it reconnected.
+    const isCutOff = topology.nodes.some((node) => node.name === wanted && node.container?.cutOffFrom);
+    if (!isReadingCommand(command) && !(command.name() === 'repair' && isCutOff)) throw error;
     if (another) throw topologyNeeded(error, command, 'instead');
     invocation.adviseOn(name);
     return [await topologyFor(invocation, name), name];

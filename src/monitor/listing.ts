@@ -289,7 +289,11 @@ export class Listing {
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
       all.map((topology) => ({
-        ...withRestore(topology, this.#work.interruptedRestoreOf(topology)),
+        ...withRestore(
+          topology,
+          this.#work.interruptedRestoreOf(topology),
+          this.#work.hasLockout(topology.id),
+        ),
         ...(absentMachines.length > 0 && { absentMachines }),
       })),
       !discovery.busy,
@@ -342,6 +346,8 @@ export class Listing {
 function withRestore(
   topology: TopologySnapshot,
   unfinishedRestore: RestoreRecord | undefined,
+  hasLockout: boolean,
 ): TopologySnapshot {
-  return unfinishedRestore || topology.unfinishedRestore ? { ...topology, unfinishedRestore } : topology;
+  const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
+  return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
 }

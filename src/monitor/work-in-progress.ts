@@ -56,6 +56,10 @@ export class WorkInProgress {
     return isWorkLease(creator) && this.#leases.stateOf(creator) === 'gone';
   }
 
+  hasLockout(topologyId: string): boolean {
+    return this.#restores.some(({ topology, lockout }) => topology === topologyId && lockout !== undefined);
+  }
+
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
   interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
     const ended = this.#restores.filter((record) => {

@@ -1,4 +1,3 @@
-import { readLockouts } from '../../docker/records/restore-records';
 import type { Text } from '../../domain/model/text';
 import type { Application } from '../application';
 
@@ -12,7 +11,7 @@ export async function admitLockedOutClients(
   topologyId: string,
   onNote: (note: Text) => void = notify,
 ): Promise<void> {
-  if ((await readLockouts(await monitor.connect(), topologyId)).length === 0) return;
+  if (!monitor.store.get(topologyId)?.hasLockout) return;
   // Loaded on demand: every command looks for a lockout, and hardly any finds one.
   const { endLeftLockouts } = await import('../on-demand');
   for (const note of await endLeftLockouts(monitor, topologyId)) onNote(note);

@@ -386,6 +386,8 @@ export interface TopologySnapshot {
   /** Set if it was created by a run, and runs will empty or remove it. */
   readonly temporary?: TemporaryState | undefined;
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
+  /** A restore has locked clients out of some of its nodes, whether it is still running or not. */
+  readonly hasLockout?: boolean;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

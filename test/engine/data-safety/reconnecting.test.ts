@@ -24,7 +24,7 @@ testRows<[string]>([['name'], forRelease(['address'])])(
     await project.docker('start', project.name('a'));
     await project.cli('b', 'CLIENT', 'KILL', 'TYPE', 'master');
     await project.says('a', 'DBSIZE', /^0/);
-    await succeed('repair', project.prefix, '--yes');
+    await succeed('repair', project.name('a'), '--yes');
     await project.says('a', 'GET k', /kept/);
     expect(await project.cli('b', 'GET', 'k')).toBe('kept');
   },

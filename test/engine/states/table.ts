@@ -93,7 +93,7 @@ export const MERGE_CELLS: Readonly<Record<StateName, readonly string[]>> = {
   'left for reuse': ['stop', 'ls', 'start'],
   'left by a killed run': ['run', 'repair'],
   'restore interrupted': ['restore', 'backup', 'status', 'start'],
-  'restore running in another process': ['status', 'down', 'repair'],
+  'restore running in another process': ['status', 'down', 'repair', 'verify'],
   'slots half moved': ['repair', 'remove-node', 'mcp', 'verify', 'start'],
   'exercise in progress': ['cli', 'apply', 'export', 'status', 'repair'],
   'created elsewhere': ['traffic', 'down', 'repair', 'reshard'],

@@ -64,6 +64,7 @@ const topologyWithId = (id: string) => TOPOLOGIES.find((one) => one.id === id);
 // Not vi.mock, which misses the modules that an earlier file has loaded.
 beforeEach(() => {
   const monitor = {
+    store: { topologies: TOPOLOGIES, get: topologyWithId },
     relist: async () => {},
     query: async (id: string) => topologyWithId(id),
     discovery: {
@@ -74,6 +75,7 @@ beforeEach(() => {
   };
   vi.spyOn(application, 'createApplication').mockReturnValue({
     sessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
+    monitor,
     at: () => ({ monitor }),
     close: async () => {},
   } as never);

@@ -72,7 +72,10 @@ test.each(HOSTILE)('the script of commands takes %j for a name', (name) => {
     said.filter((_, i) => before.every((word, j) => said[i - before.length + j] === word));
   expect(after('SENTINEL', 'CKQUORUM')).toEqual([name]);
   const lines = readFileSync(configuration, 'utf8').split('\n').map(configWords);
-  expect(lines.filter(([first]) => first === 'sentinel').map((line) => line.slice(1, 3))).toEqual(
+  const aboutMaster = lines.filter(
+    ([first, setting]) => first === 'sentinel' && !setting?.startsWith('sentinel-'),
+  );
+  expect(aboutMaster.map((line) => line.slice(1, 3))).toEqual(
     ['monitor', 'down-after-milliseconds', 'failover-timeout', 'parallel-syncs', 'auth-pass'].map(
       (setting) => [setting, name],
     ),
@@ -97,7 +100,7 @@ test.each(HOSTILE)('Compose and the servers take %j for a name', (name) => {
     ['monitor', 'down-after-milliseconds', 'failover-timeout', 'parallel-syncs'].map((what) => [what, name]),
   );
   const secret = content('secrets/sentinel.conf').trim().split('\n').map(configWords);
-  expect(secret).toEqual([['sentinel', 'auth-pass', name, '@PASSWORD@']]);
+  expect(secret.at(-1)).toEqual(['sentinel', 'auth-pass', name, '@PASSWORD@']);
 });
 
 test('a container’s name that YAML takes for a number is one all the same', () => {

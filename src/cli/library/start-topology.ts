@@ -208,8 +208,11 @@ function testTopology(
           }),
         ),
       ),
-    failover: (node = 'master', { acceptLoss } = {}) =>
+    failover: (wanted, { acceptLoss } = {}) =>
       run(async (topology) => {
+        // Without a master, the plan says why there can be no failover.
+        const hasMaster = topology.nodes.some((one) => observedRole(one) === 'master');
+        const node = wanted ?? (hasMaster ? 'master' : undefined);
         const { from, to } = await proposeFailover(app, topology, { node }).run({ ...operation, acceptLoss });
         return { from, to };
       }),

@@ -5,6 +5,7 @@ import {
   beginRestore,
   finishRestores,
   type RestoreRecord,
+  readRestoreRecords,
 } from '../../docker/records/restore-records';
 import { listBackups, removeVolume } from '../../docker/volumes/volumes';
 import { SENDER_KEY } from '../../domain/clients/traffic/sample-traffic';
@@ -241,6 +242,10 @@ async function replaceSafely(
       },
     );
   }
+  // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
+  const followsInterruption = (await readRestoreRecords(engine)).some(
+    (one) => one.topology === topology.id && !one.lockout,
+  );
   const record = await beginRestore(engine, topology, { ...what, backup: before?.name, at: monitor.now() });
   const replaced = await replaceData(monitor, plan, operation, staged, !before).catch(
     async (error: unknown) => {
@@ -263,7 +268,7 @@ async function replaceSafely(
   );
   await finishRestores(engine, topology.id);
   if (!before) return replaced;
-  if (!replaced.isComplete)
+  if (!replaced.isComplete || followsInterruption)
     return { ...replaced, remarks: [...replaced.remarks, text('The previous data is kept as "{0}".', name)] };
   await discardBackup(monitor, engine, before);
   return replaced;

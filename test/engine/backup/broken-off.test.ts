@@ -115,12 +115,23 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   ).rejects.toThrow(Cancelled);
   const [finding] = await unfinished();
   expect(finding?.remedy.kind === 'advice' && render(finding.remedy.text)).toContain(`"${kept?.name}"`);
+  await fixture.run(at, 'SET', 'written since', 'kept');
+  const interim = await contents(fixture, topology);
   if (kept) {
     await restoreBackup(fixture.monitor, kept, topology.id, work());
     await deleteBackup(engine, kept.id);
   }
   expect(await contents(fixture, topology)).toEqual(now);
   expect(await unfinished()).toEqual([]);
+  const since = (await listBackups(engine)).saved.filter(({ name }) =>
+    name.startsWith(`${topology.name} before `),
+  );
+  expect(since).toHaveLength(1);
+  for (const one of since) {
+    await restoreBackup(fixture.monitor, one, topology.id, work());
+    await deleteBackup(engine, one.id);
+  }
+  expect(await contents(fixture, topology)).toEqual(interim);
   await deleteBackup(engine, backup.id);
   expect(await savedVolumes(engine, topology.name)).toEqual([]);
 }, 300_000);

@@ -90,8 +90,7 @@ class Planner {
 
   #replaceMaster(): void {
     const old = this.#master;
-    // Without voters, the manual rules out replacing a master whose container is missing.
-    this.#end([old], { stop: 2, kill: 6, dockerStop: 1, dockerKill: 2, remove: this.#elects ? 1 : 0 });
+    this.#end([old], { stop: 2, kill: 6, dockerStop: 1, dockerKill: 2, remove: 1 });
     this.#replace();
     this.#perhapsSave();
     this.#perhapsRepair();

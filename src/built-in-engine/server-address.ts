@@ -24,6 +24,14 @@ const OFF_LOOPBACK_LABEL = 'built-in-engine.off-loopback';
 const OFF_LOOPBACK_FILE = '/etc/server-off-loopback';
 
 /**
+ * This engine cannot cut a container off its network. So to keep clients from writing to a server that is about to start,
+ * the product puts this file into its container, and for that one start the server is a replica of nobody.
+ */
+const NEXT_START_READ_ONLY_FILE = '/etc/server-read-only-next';
+
+const READ_ONLY_FILE = '/etc/server-read-only';
+
+/**
  * On ARM64, a server tests the kernel for a bug by reading /proc/self/smaps, and exits if it cannot. Servers before 6.2
  * may not know the option that prevents this.
  */
@@ -47,6 +55,7 @@ case \${0##*/}:\${1-} in
   *-server:* | *-sentinel:*)
     read -r address <${ADDRESS_FILE}
     if [ "$address" = 127.0.0.1 ] || [ -e ${OFF_LOOPBACK_FILE} ]; then set -- "$@" --bind "$address"; else set -- "$@" --bind "$address" 127.0.0.1; fi
+    [ ! -e ${READ_ONLY_FILE} ] || set -- "$@" --replicaof 127.0.0.1 0
     # The option came with 7.0; an older server would end at a word that it does not know.
     case $("$own" --version) in *v=[0-6].*) ;; *) set -- "$@" --bind-source-addr "$address" ;; esac
     ${arch() === 'arm64' ? WITHOUT_KERNEL_CHECK : ''}
@@ -85,7 +94,7 @@ function stepBefore(folder: string, name: string): void {
 
 const isPlainFile = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
-/** Tells the script in a container which address its servers have. */
+/** Tells the script in a container which address its servers have, and how they start. */
 export function writeServerAddress(
   root: string,
   address: string,
@@ -98,4 +107,8 @@ export function writeServerAddress(
   };
   write(ADDRESS_FILE, `${address}\n`);
   if (OFF_LOOPBACK_LABEL in labels) write(OFF_LOOPBACK_FILE, '');
+  const next = pathIn(root, NEXT_START_READ_ONLY_FILE);
+  const present = pathIn(root, READ_ONLY_FILE);
+  rmSync(present, { force: true });
+  if (isPlainFile(next)) renameSync(next, present);
 }

@@ -8,7 +8,11 @@ import { addressOf, OWN_CLIENT_NAME, parseClientList } from '../../domain/model/
 import { SENTINEL_ADMIN } from '../../domain/model/secrets';
 import type { ContainerNode } from '../../domain/model/snapshot';
 import { hasContainer } from '../../domain/model/topology';
-import { admitsEveryone, sentinelPasswordLines, sentinelsKnowUsers } from '../../domain/topologies/create/acl';
+import {
+  admitsEveryone,
+  sentinelPasswordLines,
+  sentinelsKnowUsers,
+} from '../../domain/topologies/create/acl';
 import { SENTINEL_CONF } from '../../domain/topologies/create/plan-topology';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';

@@ -1,10 +1,12 @@
+import { isBuiltIn } from '../../docker/engine';
+import { putFiles } from '../../docker/files/files';
 import { type Freeze, forgetEndedAbsences } from '../../docker/records/absence-records';
 import { errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, isPaused, isUp } from '../../domain/model/topology';
+import { containerOf, isPaused, isUp, serversBeside } from '../../domain/model/topology';
 import { pauseCommands, RELEASE } from '../../domain/topologies/failover/failover-plan';
 import type { Startup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
@@ -16,6 +18,9 @@ import { startupOf } from './roles-at-start';
 
 /** A cluster node hears of its successor with the first message from any other node. In ms. */
 const INFORMED_MS = 15_000;
+
+/** The built-in engine's substitute for a start without networks (built-in-engine/server-address.ts). */
+const READ_ONLY_AT_NEXT_START = { path: 'server-read-only-next', content: '', mode: 0o644, uid: 0, gid: 0 };
 
 /** Without a network, a script could wait for ever or compute other settings, and a server could not bind to its address. */
 const startsWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }: Startup): boolean =>
@@ -64,10 +69,13 @@ export class ClientGate {
   /** Runs before a stopped node starts as a master that it must not be. @throws Failure */
   async isolate(node: NodeSnapshot): Promise<void> {
     const { monitor, topology } = this;
+    const engine = await monitor.connect();
+    if ((await isBuiltIn(engine)) && serversBeside(node, topology.nodes).length === 0)
+      return putFiles(engine, containerOf(node).id, '/etc', [READ_ONLY_AT_NEXT_START]);
     if (!startsWithoutNetwork(await startupOf(monitor, node))) return;
     // Noted first, so that a failure halfway is undone too.
     this.#isolated.add(node.id);
-    if (!(await isolate(await monitor.connect(), { node, topology }))) this.#isolated.delete(node.id);
+    if (!(await isolate(engine, { node, topology }))) this.#isolated.delete(node.id);
   }
 
   /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */

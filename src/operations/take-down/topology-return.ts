@@ -357,11 +357,18 @@ export class Return {
     );
     const held = await releaseHolds(this.monitor, this.topology.id, this.operation, {
       waitMs: staysDown ? 0 : waitMs,
-      complete: this.#guard.heldReplicas.filter(
+      complete: [...this.#guard.heldReplicas, ...this.#heirs].filter(
         (id) => !stepsOf(this.#steps, 'hold').some(({ node }) => node === id),
       ),
     });
     return [...this.#remarks, ...held];
+  }
+
+  /** Ids of the starting nodes in whose favor the user has given up the data of another. An earlier start may have held them. */
+  get #heirs(): string[] {
+    return this.#plans
+      .filter(({ steps }) => stepsOf(steps, 'giveUp').length > 0)
+      .flatMap(({ reader }) => reader.shard.nodes.flatMap(({ id }) => (this.nodeIds.includes(id) ? id : [])));
   }
 
   /** The nodes that a failover may have been under way for: data nodes beside live sentinels, and paused sentinels. */

@@ -9,10 +9,10 @@ import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
 import { text } from '../../../src/domain/model/text';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { finishMigration, undoMigration } from '../../../src/operations/migration/close-migration';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { docker } from '../../fixtures/docker-command';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf, seen } from '../../fixtures/slot-moves';
@@ -123,10 +123,10 @@ onEveryServer('redis:8.0', (image) => {
       (error: Failure) => error,
     );
     await underWay(to, slot);
-    await pauseNodes(fixture.monitor, [to.id], work());
+    await docker('pause', containerOf(to).id);
     expect(String(await moving)).toContain(to.name);
     expect(failureSentence((await moving) as Failure)).toMatch(/may still receive \d+ keys, such as \{/);
-    await unpauseNodes(fixture.monitor, [to.id], work());
+    await docker('unpause', containerOf(to).id);
 
     // As another window leaves it that dies just before it would close the slot.
     const connection = await fixture.monitor.connectionTo(from.id);
@@ -163,11 +163,11 @@ onEveryServer('redis:8.0', (image) => {
       },
     ).catch((error: Failure) => error);
     await underWay(to, slot);
-    await pauseNodes(fixture.monitor, [to.id], work());
+    await docker('pause', containerOf(to).id);
     // The fault must outlast the time for which MIGRATE waits.
     await sleep(3000);
     isLost = true;
-    await unpauseNodes(fixture.monitor, [to.id], work());
+    await docker('unpause', containerOf(to).id);
     expect(String(await moving)).toContain('taken over');
     const count = async (at: NodeSnapshot) =>
       Number(await fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot)));

@@ -87,7 +87,9 @@ async function proven(made: Blueprint, secrets: Secrets, authority?: string): Pr
     const checks = await checkTopology(what, nodes, 30_000, work().signal);
     if (made.shape === 'cluster') await sendClientsHere(nodes);
     for (const { connection } of nodes.filter(({ role }) => role === 'sentinel'))
-      expect(await connection.run(['ACL', 'LIST'])).toContainEqual(expect.stringMatching(/^user default .*-@all/));
+      expect(await connection.run(['ACL', 'LIST'])).toContainEqual(
+        expect.stringMatching(/^user default .*-@all/),
+      );
     return checks
       .filter((c) => c.outcome === 'failed')
       .map((c) => `${render(c.what)}: ${c.evidence.join('; ')}`);

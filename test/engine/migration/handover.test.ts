@@ -4,12 +4,12 @@ import { slotOwners } from '../../../src/domain/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
 import type { Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
-import { masterOf } from '../../../src/domain/model/topology';
-import { pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { containerOf, masterOf } from '../../../src/domain/model/topology';
 import { WritesAtRisk } from '../../../src/operations/migration/handover-guard';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { NodeConnection } from '../../../src/redis/connection';
+import { docker } from '../../fixtures/docker-command';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { node, work } from '../../fixtures/fixture';
 import { master, moveOf } from '../../fixtures/slot-moves';
@@ -71,12 +71,12 @@ test('Redis: a target that freezes as it takes over loses no write, and is not r
   await expect
     .poll(async () => (await fixture.monitor.connectionTo(from.id)).run(['PING'], 250).catch(() => 'asleep'))
     .toBe('asleep');
-  await pauseNodes(fixture.monitor, [to.id], work());
+  await docker('pause', containerOf(to).id);
   await asleep;
   await reaches(from, TASKS, 'stream-eof');
   const writing = write();
   await sleep(FROZEN_MS);
-  await unpauseNodes(fixture.monitor, [to.id], work());
+  await docker('unpause', containerOf(to).id);
   const result = await moving;
   expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 1 });
   expect(result.remarks.map((remark) => render(remark))).toEqual([expect.stringContaining('were paused')]);
@@ -101,11 +101,11 @@ testRows<[string]>([forRelease(['goes on']), forRelease(['is canceled'])])(
     around(/^CLUSTER MIGRATESLOTS/, async (send) => {
       await send();
       await reaches(from, EXPORTS, 'failover-granted');
-      await pauseNodes(fixture.monitor, [to.id], work());
+      await docker('pause', containerOf(to).id);
       if (course === 'is canceled') migrations.cancel(t.id);
       writing = write();
       frozen = Promise.race([writing, sleep(FROZEN_MS, 'still waits')]).finally(() =>
-        unpauseNodes(fixture.monitor, [to.id], work()),
+        docker('unpause', containerOf(to).id),
       );
     });
     const [moved] = await Promise.allSettled([move()]);

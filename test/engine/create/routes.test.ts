@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Engine } from '../../../src/docker/engine';
 import { errorMessage } from '../../../src/domain/model/failure';
+import { ownLogin } from '../../../src/domain/model/secrets';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { serverTarget } from '../../../src/monitor/server-target';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
@@ -53,7 +54,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     const connection = new NodeConnection(
       only(
         route,
-        serverTarget(engine, found, async () => (secret === undefined ? undefined : { password: secret })),
+        serverTarget(engine, found, async () => ownLogin({ password: secret }, found.intended)),
       ),
     );
     open.push(connection);
@@ -71,7 +72,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
 
   test('a sentinel and a cluster node answer with their views', async () => {
     const view = await queryNode(
-      to(sentinel, 'sentinel'),
+      to(sentinel, 'sentinel', password),
       { kind: 'sentinel', masters: [sentinel.name] },
       Date.now,
       3000,

@@ -7,7 +7,7 @@ import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
 import type { ContainerConfig, Mount } from './container-options';
 import { launch, type Program, type Running, type Traces, watch } from './launch';
-import { processorTime, signalFirst, signalSession } from './processes';
+import { killOthersInSession, processorTime, signalFirst, signalSession } from './processes';
 import { type PublishedPort, publish } from './published-ports';
 import { writeRecord } from './records';
 import { conflict, Refusal } from './refusal';
@@ -161,7 +161,10 @@ export class Container {
 
   /** Sends a signal to the first process. @throws Refusal */
   kill(signal: NodeJS.Signals): void {
-    signalFirst(this.#processes('kill').main, signal);
+    const { main, keeper } = this.#processes('kill');
+    // A paused server behind an init process would otherwise run for a moment after that has died.
+    if (this.record.paused && signal === 'SIGKILL') killOthersInSession(keeper.pid, main.pid);
+    signalFirst(main, signal);
     this.around.tell(this, 'kill', { signal: String(constants.signals[signal]) });
     // A paused process could not exit.
     if (this.record.paused && (signal === 'SIGKILL' || signal === this.record.config.StopSignal)) {

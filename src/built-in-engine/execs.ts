@@ -27,7 +27,7 @@ interface Exec {
   pid: number;
 }
 
-/** How long the exit code of a program can be queried after its start, ms. */
+/** How long the exit code of a program can be queried after its end, ms. */
 const REMEMBERED_MS = 300_000;
 
 /** Programs run in containers next to their first one (`docker exec`). */
@@ -53,7 +53,7 @@ export class Execs {
   async start(exec: Exec, open: (() => Conversation) | undefined): Promise<void> {
     const { container, wish } = exec;
     assertRunning(container);
-    setTimeout(() => this.#execs.delete(exec.id), REMEMBERED_MS).unref();
+    const forgetLater = () => setTimeout(() => this.#execs.delete(exec.id), REMEMBERED_MS).unref();
     let program: ReturnType<Container['program']>;
     try {
       program = container.program(wish.Cmd, wish.User || undefined, wish.Env ?? []);
@@ -61,6 +61,7 @@ export class Execs {
       if (!(error instanceof Refusal)) throw error;
       // Docker has accepted the connection by this point, and reports the error on it.
       exec.exitCode = 127;
+      forgetLater();
       const words = Buffer.from(`OCI runtime exec failed: ${error.message}\r\n`);
       open?.().output.end(wish.Tty ? words : frame('stdout', words));
       return;
@@ -73,6 +74,7 @@ export class Execs {
     const over = (exitCode: number): void => {
       container.beside.delete(child);
       Object.assign(exec, { running: false, exitCode });
+      forgetLater();
     };
     child.once('exit', (code, signal) => over(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
     child.once('error', () => over(126));

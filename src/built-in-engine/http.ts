@@ -34,7 +34,12 @@ export interface Route {
 
 /** An HTTP server for these routes of Docker's API. */
 export function serve(routes: readonly Route[]): Server {
-  const server = createServer((request, response) => void answer(routes, request, response, request));
+  // As in Docker. dockerode repeats the labels of a volume in the URL.
+  const maxHeaderSize = 2 ** 20;
+  const server = createServer(
+    { maxHeaderSize },
+    (request, response) => void answer(routes, request, response, request),
+  );
   // Archives of any size are uploaded in a single request.
   server.requestTimeout = 0;
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {

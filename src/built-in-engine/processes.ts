@@ -98,6 +98,11 @@ export function signalSession(session: number, signal: NodeJS.Signals): void {
   for (const { pid } of membersOf(session)) send(pid, signal);
 }
 
+/** Kills the processes of a session, except its leader and one more. */
+export function killOthersInSession(session: number, spared: number): void {
+  for (const { pid } of membersOf(session)) if (pid !== session && pid !== spared) send(pid, 'SIGKILL');
+}
+
 /** Processor time used by a session's processes, ns. */
 export const processorTime = (session: number): number =>
   membersOf(session).reduce((sum, { ticks }) => sum + ticks, 0) * 1e7;

@@ -74,9 +74,12 @@ export async function promote(
     const outcome = await carryOut(monitor, topology, promotion, operation, isForStart);
     // Whoever promotes a replica has been told what it lacks.
     const replaced = promotion.absent.map(({ id }) => id);
-    const stopped = topology.nodes.filter(
-      ({ id, container }) => replaced.includes(id) && container?.state === 'exited',
-    );
+    // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
+    const isKilledUntold = promotion.fenced !== undefined && outcome.untold !== undefined;
+    if (isKilledUntold) await monitor.relist();
+    const stopped = topology.nodes
+      .map((node) => (isKilledUntold && monitor.store.findNode(node.id)?.node) || node)
+      .filter(({ id, container }) => replaced.includes(id) && container?.state === 'exited');
     if (!isForStart) for (const node of stopped) await recordConsent(monitor, topology, node);
     await releaseHolds(monitor, topologyId, operation, { replaced });
     return outcome;

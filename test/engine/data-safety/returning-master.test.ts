@@ -211,17 +211,21 @@ test('a hand-made replica that has missed a failover follows the new master, and
   await project.says('c', 'INFO replication', /link_status:up/);
 });
 
-test('a hand-made master that we have replaced returns as a replica, also without sentinels', {
-  tags: ['docker'],
-}, async () => {
-  const project = await UserProject.create();
-  await project.pair();
-  await project.cli('a', 'SET', 'k', 'v');
-  await project.says('b', 'GET k', /v/);
-  const { id } = await project.look('a');
-  await succeed('kill', id, 'a');
-  await succeed('failover', id, 'b', '--yes');
-  // Nothing refers to `a` any more, so the topology has another id by now.
-  await succeed('start', `${project.name('a')},${project.name('b')}`, 'a');
-  expect(await project.cli('a', 'ROLE')).toMatch(/^slave/);
-});
+test.each(['kill', 'pause'])(
+  'a hand-made master that we have replaced after a %s returns as a replica, also without sentinels',
+  {
+    tags: ['docker'],
+  },
+  async (command) => {
+    const project = await UserProject.create();
+    await project.pair();
+    await project.cli('a', 'SET', 'k', 'v');
+    await project.says('b', 'GET k', /v/);
+    const { id } = await project.look('a');
+    await succeed(command, id, 'a');
+    await succeed('failover', id, 'b', '--yes');
+    // Nothing refers to `a` any more, so the topology has another id by now.
+    await succeed('start', `${project.name('a')},${project.name('b')}`, 'a');
+    expect(await project.cli('a', 'ROLE')).toMatch(/^slave/);
+  },
+);

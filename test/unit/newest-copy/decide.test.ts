@@ -105,6 +105,11 @@ test('without a proof, a replica waits for the last master, unless their content
   expect(outcomeIf(['equal m r'], 'start', 'r', ...members)).toEqual([]);
 });
 
+test('a replica that wakes up with unknown data waits for a master that was killed', () => {
+  const killed = master({ ...stopped({ kind: 'cutShort' }), masterUntil: 1, exit: 'crash' });
+  expect(outcome('start', 'r', killed, replica(silent))).toEqual(['hold r']);
+});
+
 test.each([
   ['until the kill goes on, and the file is backed up', 9000, ['backUp m', 'promote r', 'follow m']],
   ['only earlier does not go on', 1000, ['backUp r']],

@@ -262,9 +262,10 @@ class StartPlanner {
       one.follows === undefined &&
       named !== undefined &&
       (shard.isWatched || (shard.shape === 'sentinel' && shard.savesRoles));
-    const meet = (a: Member, b: Member): boolean =>
-      a !== b && (action.startsVoters === true || this.#starts(a) || this.#starts(b));
     const resuming = this.#silent.filter(({ id }) => action.nodes.includes(id));
+    const returns = (one: Member): boolean => this.#starts(one) || resuming.includes(one);
+    const meet = (a: Member, b: Member): boolean =>
+      a !== b && (action.startsVoters === true || returns(a) || returns(b));
     const replicas = [...this.#up.filter((one) => one.follows !== undefined || isDemoted(one)), ...resuming];
     const rivals = action.acceptsLoss ? this.#up : [...this.#up, ...this.#resting];
     const lacksData = (one: Member): boolean =>

@@ -98,7 +98,7 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
   'src/ui': EDITOR,
   'src/ui/commands/': EDITOR,
   'src/ui/panel': pathsOf('', 'reload themes'),
-  'src/ui/tree': ['test/host/', ...pathsOf('', 'node-states menu-focus')],
+  'src/ui/tree': ['test/host/', ...pathsOf('', 'node-states menu-focus open-menu')],
   l10n: pathsOf('', 'chinese'),
   media: pathsOf('', 'walkthrough'),
 };

@@ -29,8 +29,19 @@ interface ShownRow {
   readonly itemId: string | undefined;
 }
 
+/** A size as `formatBytes` writes it. */
+const SIZE = /\b\d[\d.,]* [KMGT]?B\b/g;
+
+/**
+ * When a row is sent, VS Code forgets all rows below it until it has fetched them again, and a command from the menu of
+ * one of them arrives without its row (`extHostTreeViews.ts`). So such a row is not sent for a size that is only spoken,
+ * such as a replica's lag, which differs at every look.
+ */
+const looks = ({ view, children }: Row): string =>
+  JSON.stringify(children.length === 0 ? view : { ...view, spoken: view.spoken.replace(SIZE, '') });
+
 const looksAlike = (a: Row, b: Row | undefined): boolean =>
-  a === b || JSON.stringify(a.view) === JSON.stringify(b?.view);
+  a === b || (b !== undefined && looks(a) === looks(b));
 
 /** The rows for the engines' stores, by id. Tells VS Code only about rows that changed. */
 export class TopologyTree implements TreeDataProvider<string>, Disposable {

@@ -71,7 +71,7 @@ test('only findings count as other problems; what only the nodes show is named',
     n2: answering(replicaWith(0, { link: 'down', linkDownSeconds: 1 })),
   });
   expect(render(diagnosedHealth(unlinked, found).sentence)).toBe(
-    'n1 is a replica but accepts writes; n2: disconnected from its master for 1.0 s',
+    'n1 is a replica but accepts writes; n2: disconnected from its master',
   );
   const two = [...found, ...found.map((one) => ({ ...one, id: 'another' }))];
   expect(render(diagnosedHealth(changed(unlinked, { n2: stopped }), two).sentence)).toBe(

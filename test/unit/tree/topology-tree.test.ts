@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
+import type { Answer, NodeSnapshot } from '../../../src/domain/model/snapshot';
 import { TopologyTree } from '../../../src/ui/tree/topology-tree';
 import { executed, registered } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
@@ -76,6 +76,40 @@ test('writes send no row', () => {
   show(...at(1500));
   vi.advanceTimersByTime(1000);
   expect(sent).toEqual([]);
+});
+
+test('the seconds that replicas have been without their master send no row', () => {
+  const downFor = (linkDownSeconds: number): Answer => {
+    const answer = replica(0, 'down');
+    if (answer.kind !== 'data' || answer.replication.role !== 'replica') throw new Error('no replica');
+    return { ...answer, replication: { ...answer.replication, linkDownSeconds } };
+  };
+  const killed = observed(0, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
+  const { sent, show } = watchedTree(killed, observed(1, downFor(0)), observed(2, downFor(0)));
+  show(killed, observed(1, downFor(7)), observed(2, downFor(8)));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual([]);
+});
+
+test('a growing lag sends no row that has rows below it', () => {
+  const lagging = (offset: number): NodeSnapshot[] => {
+    const answer = master(offset, [[1, 1]]);
+    if (answer.kind !== 'data' || answer.replication.role !== 'master') throw new Error('no master');
+    const replicas = answer.replication.replicas.map((one) => ({
+      ...one,
+      delay: { ms: 9000, offset: 2, since: 1 },
+    }));
+    return [
+      observed(0, { ...answer, replication: { ...answer.replication, replicas } }),
+      observed(1, replica(0)),
+    ];
+  };
+  const { tree, show } = watchedTree(...lagging(1000));
+  const sent: unknown[] = [];
+  tree.onDidChangeTreeData((ids) => sent.push(ids));
+  show(...lagging(5_000_000));
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual([[observed(1, replica(0)).id]]);
 });
 
 test('a tooltip is worked out on request, and only then is its row sent to renew it', () => {

@@ -11,14 +11,14 @@ import type { Shape } from '../spec';
 import { dataNodeCount, nodeCount } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, ownSlots } from '../topology';
-import { containerHealth, nodeHealth, whyNotAsked } from './node-health';
+import { containerHealth, nodeHealth, whyNotAsked, withoutClock } from './node-health';
 import { shortDoing } from './short-doing';
 import { shownOutage } from './shown-state';
 import { seriousIn } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
 export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { withLag = true } = {}): Text {
-  const health = nodeHealth(node, snapshot);
+  const health = withLag ? nodeHealth(node, snapshot) : withoutClock(nodeHealth(node, snapshot));
   const role = observedRole(node);
   const said = peerReportOn(node, snapshot);
   if (said?.isUp) return text('{0} · {1}', describeReported(said), health.sentence);

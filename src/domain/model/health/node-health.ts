@@ -119,6 +119,12 @@ export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Heal
   }
 }
 
+/** A node's health without the seconds that it has lasted, for texts that must stay the same while nothing happens. */
+export function withoutClock(found: Health): Health {
+  const isCounting = found.sentence.key === 'disconnected from its master for {0}';
+  return isCounting ? health(found.level, text('disconnected from its master')) : found;
+}
+
 const NOT_ASKED: Readonly<Record<NotAskedReason, Text>> = {
   elsewhere: text('not on this engine'),
   noPod: text('not a pod of this namespace'),
@@ -196,7 +202,7 @@ export function troubles(
 ): { level: Level; texts: Text[] } {
   const bad = nodes
     .filter((n) => !isMerelyUnasked(n, snapshot))
-    .map((n) => ({ n, h: nodeHealth(n, snapshot) }))
+    .map((n) => ({ n, h: withoutClock(nodeHealth(n, snapshot)) }))
     .filter(({ h }) => h.level !== 'ok')
     .sort((a, b) => rank(b.h.level) - rank(a.h.level));
   // Nodes with the same kind of problem share the words of the first.

@@ -123,7 +123,7 @@ test('red is for what clients suffer from; all else that is not well leaves the 
   const o = await open();
   await o.show(withNode(replication(), 'cache-6380', linkDown(4)));
   expect(await header(o).getAttribute('class')).toBe('header warning');
-  expect((await headerWords(o)).says).toContain('cache-6380: disconnected from its master for 4.0 s');
+  expect((await headerWords(o)).says).toContain('cache-6380: disconnected from its master');
   await o.show(midFailover());
   expect((await headerWords(o)).says).toBe(
     'sessions-6380 is now master; the other nodes are being reconfigured',

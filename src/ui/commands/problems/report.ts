@@ -1,10 +1,8 @@
-import { posix } from 'node:path';
-import { env, Uri, window, workspace } from 'vscode';
+import { env, Uri, window } from 'vscode';
 import { exercisesOn, reportExercises } from '../../../app/exercise/exercise-report';
 import { type Document, markdownText } from '../../../app/reports/document';
 import { htmlText } from '../../../app/reports/exercise-html';
 import { explainTopology, reportTopology } from '../../../app/reports/report';
-import { servePage } from '../../../app/reports/serve-page';
 import { topologyCapabilities } from '../../../domain/model/capabilities';
 import { EXERCISES } from '../../../domain/model/exercise/lessons';
 import { STEPS } from '../../../domain/model/exercise/progress';
@@ -15,12 +13,12 @@ import { plainName } from '../../../domain/topologies/export/blueprint';
 import type { Exercise } from '../../../monitor/exercise-volumes';
 import type { Command, CommandContext } from '../../command-context';
 import { localize, t } from '../../localize';
-import { isRemote } from '../../remote-window';
 import { showMarkdown } from '../../show-markdown';
 import { exists, firstFolder, placeOf, writeChosenFile } from '../dialogs/chosen-files';
 import { pickTopology } from '../dialogs/pick';
 import { withNotificationProgress } from '../dialogs/progress';
 import { quickPick } from '../dialogs/quick-pick';
+import { offerToOpen } from './open-report';
 import { mayWrite } from './repair';
 
 /** Shows the commands that would connect a topology's nodes by hand, and explains their configuration. */
@@ -74,7 +72,7 @@ async function saveForPrinting(context: CommandContext, document: Document, mark
   }
   const html = htmlText(document, localize, env.language);
   await writeChosenFile(file, html, 0o644);
-  offerToOpen(context, file, html).catch((error: unknown) =>
+  offerToOpen(context.storageFolder, file, html).catch((error: unknown) =>
     window.showErrorMessage(
       t(
         'The report could not be opened: {0}. Open {1} in a browser yourself.',
@@ -83,25 +81,6 @@ async function saveForPrinting(context: CommandContext, document: Document, mark
       ),
     ),
   );
-}
-
-/**
- * The page is served, because a browser cannot read the files of a remote machine, whereas `openExternal` forwards its ports.
- * On Windows, that function also fails on a file with a Chinese name.
- */
-async function offerToOpen({ storageFolder }: CommandContext, file: Uri, html: string): Promise<void> {
-  const hint = t(
-    'To print the report or save it as a PDF, open {0} in a browser.',
-    posix.basename(file.path),
-  );
-  if (!(await window.showInformationMessage(hint, t('Open')))) return;
-  // On the local side of a remote window, our port would be taken for the remote machine's.
-  const isLocalSide = [file, firstFolder()].some(isRemote);
-  const page = isLocalSide
-    ? Uri.joinPath(Uri.file(storageFolder), 'report.html')
-    : Uri.parse(await servePage(html));
-  if (isLocalSide) await workspace.fs.writeFile(page, new TextEncoder().encode(html));
-  await env.openExternal(page);
 }
 
 /** The exercises to write up; none for a report on the topology itself. @throws Failure, Cancelled */

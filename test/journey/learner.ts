@@ -151,12 +151,6 @@ export class Learner {
   /** Presses the button of the notification about a saved report. @returns the heading that the browser shows */
   async openReport(label: string): Promise<string | null> {
     const { page } = this.me.workbench;
-    // The editor asks its front for a port of the remote machine, and the lab runs it without that front.
-    const forwarded = /^.*?\/proxy\/(?=\d+\/)/;
-    await page.context().route(forwarded, async (route) => {
-      const url = route.request().url().replace(forwarded, 'http://127.0.0.1:');
-      await route.fulfill({ response: await route.fetch({ url }) });
-    });
     const opened = page.context().waitForEvent('page');
     const toast = page.locator('.notification-toast').filter({ hasText: '.html' });
     await toast.getByRole('button', { name: label, exact: true }).click();

@@ -6,6 +6,7 @@ import { freePort } from '../free-port';
 import { run } from '../run';
 import { type EditorVersion, vscodeDir } from './install';
 import type { Locale } from './language';
+import { startPortLinks } from './port-links';
 import { makeProfile, type Profile, type Settings } from './profile';
 
 const startsWithinMs = 30_000;
@@ -45,10 +46,15 @@ export interface EditorServer {
 
 /** Starts a VS Code server on 127.0.0.1 with extensions installed. Resolves when it responds. */
 export async function startServer(options: ServerOptions = {}): Promise<EditorServer> {
-  const profile = makeProfile(options.settings ?? {}, options.locale ?? 'en', options.env ?? {});
+  const links = await startPortLinks();
+  const env = { VSCODE_PROXY_URI: links.template, ...options.env };
+  const profile = makeProfile(options.settings ?? {}, options.locale ?? 'en', env);
   try {
-    return await start(profile, options);
+    const server = await start(profile, options);
+    void server.ended.then(links.close);
+    return server;
   } catch (error) {
+    links.close();
     profile.remove();
     throw error;
   }

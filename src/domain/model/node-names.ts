@@ -41,3 +41,13 @@ export const shortNameList = (nodes: readonly { readonly name: string }[]): Text
 /** The same as a string, for findings and repairs, which are grouped by comparing their arguments. */
 export const someNames = (nodes: readonly { readonly name: string }[]): string =>
   render(shortNameList(nodes));
+
+/** With a longer topology name, a narrow side bar cuts off the end of `NAME-sentinel-1`. */
+const ROOM_FOR_TOPOLOGY_NAME = 13;
+
+/** A node's name where room is short and its topology is evident: without the topology's name, if that is long. */
+export function nameWithin({ name }: { readonly name: string }, topology: { readonly name: string }): string {
+  const { length } = topology.name;
+  const isPrefixed = name.startsWith(topology.name) && /^[-_]./.test(name.slice(length));
+  return isPrefixed && length > ROOM_FOR_TOPOLOGY_NAME ? name.slice(length + 1) : name;
+}

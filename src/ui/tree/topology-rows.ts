@@ -24,6 +24,7 @@ import {
   shownState,
 } from '../../domain/model/health/shown-state';
 import { levelWithFindings, needsRepair } from '../../domain/model/health/topology-health';
+import { nameWithin } from '../../domain/model/node-names';
 import { type Finding, repairableFindings } from '../../domain/model/rules/rule';
 import { formatSlots } from '../../domain/model/slot-ranges';
 import type {
@@ -162,7 +163,7 @@ function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
   return {
     id: node.id,
     view: {
-      label: node.name,
+      label: nameWithin(node, topology),
       description,
       level,
       tooltip: undefined,
@@ -199,7 +200,7 @@ function nodeRow(
   return {
     id: node.id,
     view: {
-      label: node.name,
+      label: nameWithin(node, topology),
       // Side bars are narrow; the full text is in the tooltip.
       description: short && localize(short),
       level,
@@ -281,7 +282,7 @@ function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapsho
   const lost = shownOutage(topology)?.lost;
   const reporting = sentinels.filter(reportsMasterDown).length;
   if (lost && reporting > 0)
-    return t('{0} of {1} report that {2} is down', reporting, sentinels.length, lost.name);
+    return t('{0} of {1} report that {2} is down', reporting, sentinels.length, nameWithin(lost, topology));
   const agreeing = sentinels.filter((node) => nodeHealth(node, topology).level === 'ok').length;
   const unasked = sentinels.filter(isUnasked).length;
   return unasked === 0

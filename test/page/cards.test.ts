@@ -142,3 +142,48 @@ test('in every exercise, each data node shows its offset', async () => {
     expect(await offsets.count(), snapshot.shape).toBe(snapshot.shape === 'cluster' ? 6 : 3);
   }
 });
+
+test.each([
+  ['cards', cluster({ masters: 4 })],
+  ['tiles', hundredNodes()],
+])('the console’s mark is inside one of the %s, and covers no text', async (kind, snapshot) => {
+  const o = await open({ width: 900, height: 600, kept: { isConsoleOpen: true } });
+  await o.show(snapshot);
+  const faults = await o.page.locator('.console-mark').evaluate((mark) => {
+    const own = mark.getBoundingClientRect();
+    const holder = mark.closest('li') as Element;
+    const { top, right, bottom, left } = holder.getBoundingClientRect();
+    const isInside = own.top >= top && own.right <= right && own.bottom <= bottom && own.left >= left;
+    const covered = [...holder.querySelectorAll(':not(.unseen)')]
+      .flatMap(({ childNodes }) => [...childNodes])
+      .filter((words) => {
+        const range = document.createRange();
+        range.selectNodeContents(words);
+        const box = range.getBoundingClientRect();
+        const meets =
+          box.left < own.right && box.right > own.left && box.top < own.bottom && box.bottom > own.top;
+        return words instanceof Text && meets;
+      });
+    return [...(isInside ? [] : ['outside']), ...covered.map(({ textContent }) => textContent)];
+  });
+  await o.page.screenshot({ path: `test-results/page/console-mark-${kind}.png` });
+  expect(faults).toEqual([]);
+  await o.close();
+});
+
+test('in the dark, a replica’s card has an edge that stands out from the page', async () => {
+  const o = await open({ theme: 'dark' });
+  await o.show(cluster());
+  const lighter = await card(o, 'orders-7001').evaluate((one) => {
+    const pen = new OffscreenCanvas(1, 1).getContext('2d') as OffscreenCanvasRenderingContext2D;
+    const paint = (color: string): number => {
+      pen.fillStyle = color;
+      pen.fillRect(0, 0, 1, 1);
+      return pen.getImageData(0, 0, 1, 1).data[1] ?? 0;
+    };
+    const page = paint(getComputedStyle(document.body).backgroundColor);
+    return paint(getComputedStyle(one).borderTopColor) - page;
+  });
+  expect(lighter).toBeGreaterThan(40);
+  await o.close();
+});

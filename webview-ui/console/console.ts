@@ -1,4 +1,5 @@
 import { namesOfNodes } from '../../src/domain/console/annotate';
+import { nameWithin } from '../../src/domain/model/node-names';
 import type { NodeSnapshot } from '../../src/domain/model/snapshot';
 import { hasContainer } from '../../src/domain/model/topology';
 import { localize, t } from '../l10n';
@@ -89,7 +90,13 @@ const nodeChoice = (chosen: NodeSnapshot, { snapshot, console: model, act }: Sce
     },
     ...snapshot.nodes
       .filter(hasContainer)
-      .map(({ id, name }) => el('option', { key: id, value: id }, `${name}${model.modes[name] ?? ''}`)),
+      .map((node) =>
+        el(
+          'option',
+          { key: node.id, value: node.id },
+          `${nameWithin(node, snapshot)}${model.modes[node.name] ?? ''}`,
+        ),
+      ),
   );
 
 /** A text area, because a field of one line would join pasted commands into one. */

@@ -1,3 +1,4 @@
+import { nameWithin } from '../../src/domain/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import { hasContainer, observedRole } from '../../src/domain/model/topology';
 import { t } from '../l10n';
@@ -22,18 +23,19 @@ export const pasteButton = (
     { key, kind: isPrimary ? 'primary' : 'second', disabled },
   );
 
-function withRole(node: NodeSnapshot): string {
+function withRole(name: string, node: NodeSnapshot): string {
   const role = observedRole(node);
-  if (role === 'master') return `${node.name} · ${t('master')}`;
-  return role === 'replica' ? `${node.name} · ${t('replica')}` : node.name;
+  if (role === 'master') return `${name} · ${t('master')}`;
+  return role === 'replica' ? `${name} · ${t('replica')}` : name;
 }
 
 export function nodeSelect(
   label: string,
   chosen: NodeSnapshot | undefined,
-  { nodes }: TopologySnapshot,
+  topology: TopologySnapshot,
   choose: (node: NodeSnapshot) => void,
 ): VNode {
+  const { nodes } = topology;
   const change = (event: Event): void => {
     const node = nodes.find(({ name }) => name === (event.target as HTMLSelectElement).value);
     if (node) choose(node);
@@ -49,10 +51,9 @@ export function nodeSelect(
       after: (select) => setValue(select, chosen?.name ?? ''),
     },
     !chosen && el('option', { key: '', value: '' }, t('Choose…')),
-    ...nodes
-      .filter(hasContainer)
-      .map((node) =>
-        el('option', { key: node.name, value: node.name }, hasRoles ? withRole(node) : node.name),
-      ),
+    ...nodes.filter(hasContainer).map((node) => {
+      const name = nameWithin(node, topology);
+      return el('option', { key: node.name, value: node.name }, hasRoles ? withRole(name, node) : name);
+    }),
   );
 }

@@ -4,6 +4,7 @@ import { isBeingWired } from '../../src/domain/model/exercise/progress';
 import { formatBytes } from '../../src/domain/model/format';
 import { describeNode, unusualState } from '../../src/domain/model/health/describe';
 import { exitCodeOf } from '../../src/domain/model/health/outage';
+import { nameWithin } from '../../src/domain/model/node-names';
 import { countSlots } from '../../src/domain/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/domain/model/snapshot';
 import { addressOf, lagBytes, masterOf, observedRole, ownSlots } from '../../src/domain/model/topology';
@@ -149,10 +150,11 @@ function name(node: NodeSnapshot, { snapshot, healthOf, structure, selected }: S
     levelWord(healthOf(node).level),
   );
   const first = structure.shards[0]?.master ?? structure.shards[0]?.replicas[0] ?? structure.sentinels[0];
+  const short = nameWithin(node, snapshot);
   return el(
     'button',
     {
-      class: 'name',
+      class: short === node.name ? 'name' : 'name short',
       type: 'button',
       'data-node': node.id,
       'aria-label': snapshot.exercise ? `${says} ${addressOf(node) ?? ''}` : says,
@@ -171,7 +173,7 @@ export function nameParts(
 ): readonly Child[] {
   // In a topology called “sentinel”, only a number would be left.
   if (intended === 'sentinel' && /^[\d:]+$/.test(name.slice(snapshot.name.length + 1))) return [name];
-  const before = name.startsWith(`${snapshot.name}-`) ? `${snapshot.name}-` : '';
+  const before = ['-', '_'].map((joint) => snapshot.name + joint).find((one) => name.startsWith(one)) ?? '';
   return [before && el('span', { class: 'pre' }, before), name.slice(before.length)];
 }
 
@@ -189,7 +191,7 @@ function besideName(node: NodeSnapshot, { healthOf }: Scene): string {
 function lines(node: NodeSnapshot, scene: Scene, isChained: boolean): Lines {
   const { machine, machineIsAway } = node.container ?? {};
   const source = isChained ? masterOf(node, scene.snapshot) : undefined;
-  const chain = source ? [[t('replica of {0}', source.name)]] : [];
+  const chain = source ? [[t('replica of {0}', nameWithin(source, scene.snapshot))]] : [];
   const about = [...chain, ...figures(node, scene)];
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return about;

@@ -1,4 +1,5 @@
 import { describeNode } from '../../src/domain/model/health/describe';
+import { nameWithin } from '../../src/domain/model/node-names';
 import type { Level, NodeSnapshot } from '../../src/domain/model/snapshot';
 import { membersOf, type Shard } from '../../src/domain/model/topology';
 import { localize, number, t } from '../l10n';
@@ -34,7 +35,7 @@ function shardTile(shard: Shard, load: number, scene: Scene): VNode {
   return tile(
     shard.key,
     node.id,
-    /\d{4,}$/.exec(node.name)?.[0] ?? node.name,
+    /\d{4,}$/.exec(node.name)?.[0] ?? nameWithin(node, snapshot),
     t('{0}/s', number(operations(shard.master))),
     t('{0}: {1} ({2})', node.name, localize(describeNode(node, snapshot)), levelWord(level)),
     level,

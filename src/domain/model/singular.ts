@@ -16,6 +16,29 @@ const COUNTED = new RegExp(
   'g',
 );
 
+/** The verbs that follow a list of slots. */
+const SLOT_VERBS: Readonly<Record<string, string>> = {
+  ...VERBS,
+  belong: 'belongs',
+  finish: 'finishes',
+  return: 'returns',
+};
+
+const LISTED_SLOTS = new RegExp(`\\b([Ss]lot)s \\{(\\d+)\\}(?: (${Object.keys(SLOT_VERBS).join('|')})\\b)?`);
+
+/** Puts “slots {0}” into the singular if the list is one slot, unless the template speaks of several in other words. */
+function withOneSlot(template: string, args: readonly unknown[]): string {
+  const [listed, noun, n, verb] = LISTED_SLOTS.exec(template) ?? [];
+  const slots = args[Number(n)];
+  if (!listed || typeof slots !== 'string' || !/^\d+$/.test(slots) || /(?:two|these) slots/.test(template))
+    return template;
+  const singular = template.replace(listed, `${noun} {${n}}${verb ? ` ${SLOT_VERBS[verb]}` : ''}`);
+  // Unless the slots are the subject, a pronoun may mean something else, such as their keys.
+  return template.startsWith(listed)
+    ? singular.replace(/\bthem\b/g, 'it').replace(/\btheir ((?:target )?\w+?)s?\b/g, 'its $1')
+    : singular.replace(/\b(migrating|importing) them\b/, '$1 it');
+}
+
 const isOne = (arg: unknown): boolean => arg === 1 || arg === '1';
 
 /**
@@ -24,8 +47,9 @@ const isOne = (arg: unknown): boolean => arg === 1 || arg === '1';
  * change, write a separate template.
  */
 export function withSingulars(template: string, args: readonly unknown[]): string {
-  if (!args.some(isOne)) return template;
-  return template.replace(COUNTED, (plural, n: string, noun: string, verb: string | undefined) =>
+  const worded = withOneSlot(template, args);
+  if (!args.some(isOne)) return worded;
+  return worded.replace(COUNTED, (plural, n: string, noun: string, verb: string | undefined) =>
     isOne(args[Number(n)]) ? `{${n}} ${noun}${verb ? ` ${VERBS[verb]}` : ''}` : plural,
   );
 }

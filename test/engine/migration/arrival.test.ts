@@ -113,7 +113,7 @@ test('keys that an atomic migration has dropped stop the move after one slot', a
     await send();
     await expect.poll(moved, { timeout: 10_000 }).toBe(1);
   });
-  await expect(move()).rejects.toThrow(`${KEYS} keys are missing on ${to.name} after the move, in slots 0.`);
+  await expect(move()).rejects.toThrow(`${KEYS} keys are missing on ${to.name} after the move, in slot 0.`);
   expect(await moved()).toBe(1);
 });
 

@@ -116,7 +116,7 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
     );
     // The loser gives it up; that it hears who has it now waits for the wire.
     const repair = testbed.repairIn(found, 'two-owners');
-    await expect(testbed.repairer.repair(testbed.id, repair)).rejects.toThrow(/All nodes know that slots 0/);
+    await expect(testbed.repairer.repair(testbed.id, repair)).rejects.toThrow(/All nodes know that slots? 0/);
     await testbed.watch.expect(testbed.id, ['cut-peers', 'views-differ'], 30_000);
   } finally {
     await bothWays(restoreWire, a.master, b.master);

@@ -168,30 +168,30 @@ test.each<[string, ClusterChange['open'], string, Record<string, typeof keys>?]>
   [
     'moving',
     { a: open('migrating', 'c'), c: open('importing', 'a') },
-    'The migration of slots 7 from n0 to n2 has stalled',
+    'The migration of slot 7 from n0 to n2 has stalled',
   ],
   [
     'elsewhere',
     { a: open('migrating', 'e'), c: open('importing', 'a') },
-    'n2 is importing slots 7, but n0 is migrating them to a different node',
+    'n2 is importing slot 7, but n0 is migrating it to a different node',
   ],
-  ['only migrating', { a: open('migrating', 'c') }, 'n0 is migrating slots 7, but no node is importing them'],
-  ['only importing', { c: open('importing', 'a') }, 'n2 is importing slots 7, but no node is migrating them'],
+  ['only migrating', { a: open('migrating', 'c') }, 'n0 is migrating slot 7, but no node is importing it'],
+  ['only importing', { c: open('importing', 'a') }, 'n2 is importing slot 7, but no node is migrating it'],
   [
     'several',
     { c: open('importing', 'a'), e: open('importing', 'a') },
-    'Several nodes are importing slots 7: n2, n4',
+    'Several nodes are importing slot 7: n2, n4',
   ],
   [
     'several with keys, which redis-cli gives up on',
     { a: open('migrating', 'c'), c: open('importing', 'a'), e: open('importing', 'a') },
-    'Several nodes are importing slots 7 and already hold keys: n2, n4',
+    'Several nodes are importing slot 7 and already hold keys: n2, n4',
     { n2: keys },
   ],
   [
     'a non-owner gives away',
     { c: open('migrating', 'e') },
-    'n2 is migrating slots 7, which it does not own',
+    'n2 is migrating slot 7, which it does not own',
     { n2: keys },
   ],
 ])('an open slot: %s', (_, opened, sentence, more = {}) => {
@@ -205,7 +205,7 @@ test('what a replica repeats of its master’s open slots is not counted twice',
     c: open('importing', 'a'),
     d: open('importing', 'a'),
   };
-  expect(saidOf(cluster({ open: repeated }))).toEqual(['The migration of slots 7 from n0 to n2 has stalled']);
+  expect(saidOf(cluster({ open: repeated }))).toEqual(['The migration of slot 7 from n0 to n2 has stalled']);
 });
 
 test('the remedy holds what a repair is planned from', () => {

@@ -58,10 +58,10 @@ test.each([SEEN, HIDDEN])(
   'keys are sent to no owner that is migrating their slot, silent or disputed (%#)',
   (keys) => {
     expect(planned(holding(keys, { open: { a: [{ slot: 7, kind: 'migrating', peerId: 'd' }] } }))).toEqual([
-      'The open slots 7 must be closed first.',
+      'The open slot 7 must be closed first.',
     ]);
     expect(planned(changed(holding(keys), { n0: stopped }))).toEqual([
-      expect.stringContaining('No responding master owns slots'),
+      expect.stringContaining('No responding master owns slot'),
     ]);
     const slots: ClusterChange['slots'] = (id, by) => (id === 'a' && by === 'e' ? [[8, 5460]] : undefined);
     expect(planned(holding(keys, { slots }))).toEqual([expect.stringContaining('must first agree')]);

@@ -9,8 +9,8 @@ const owning = (slots: SlotRange): Answer => master(0, [], view('me', { me: [slo
 
 test.each<[string | undefined, Answer, Answer]>([
   [undefined, owning([0, 4]), owning([5, 9])],
-  ['n1 does not own slots 5', owning([0, 5]), owning([6, 9])],
-  ['Nodes disagree about the owner of slots 5', owning([0, 5]), owning([5, 9])],
+  ['n1 does not own slot 5', owning([0, 5]), owning([6, 9])],
+  ['Nodes disagree about the owner of slot 5', owning([0, 5]), owning([5, 9])],
   ['n1 is not responding', owning([0, 4]), { kind: 'notRunning', since: 0 }],
 ])('reading back a move finds: %s', (expected, source, target) => {
   const cluster = topology('cluster', [observed(0, source), observed(1, target)]);

@@ -7,7 +7,8 @@ export function useTranslations(given: Readonly<Record<string, string>>): void {
   translations = given;
 }
 
-const translate: Translate = (template) => {
+const translate: Translate = (usual, _action, editorKey) => {
+  const template = editorKey ?? usual;
   const found = Object.hasOwn(translations, template) ? translations[template] : undefined;
   return typeof found === 'string' ? found : template;
 };

@@ -116,15 +116,14 @@ function columnsOf(scene: Scene): readonly Column[] {
   return columns.filter((column) => column !== false);
 }
 
-/** A node's role. If it is not responding, the role it was created with, provided that this extension created it. */
+/** A node's role. The one that a data node was created with says nothing after a failover. */
 export function roleWord(node: NodeSnapshot, { snapshot }: Pick<Scene, 'snapshot'>): string {
   const role = observedRole(node) ?? peerReportOn(node, snapshot)?.role;
   if (role === 'master') return t('master');
   if (role === 'replica') return t('replica');
   if (role === 'sentinel') return t('sentinel');
-  if (snapshot.origin !== 'created') return t('unknown');
-  if (node.intended === 'sentinel') return t('created as sentinel');
-  return node.intended === 'master' ? t('created as master') : t('created as replica');
+  if (snapshot.origin === 'created' && node.intended === 'sentinel') return t('sentinel');
+  return node.container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
 /** A node's state. That of a healthy master is not its role, which is told elsewhere. */

@@ -12,7 +12,7 @@ import {
 } from '../domain/model/text';
 
 /** Translates a template into VS Code's display language. */
-export const translate: Translate = (template) => l10n.t(template);
+export const translate: Translate = (template, _action, editorKey) => l10n.t(editorKey ?? template);
 
 /** Renders a text in VS Code's display language. */
 export function localize(what: Text): string {

@@ -85,13 +85,13 @@ journey(
     const upFromFile = 'Redis Topologies: Create or Start from File';
     await expect.poll(() => workbench.offersCommand(upFromFile), { timeout: 90_000 }).toBe(true);
     await workbench.runCommand(upFromFile);
-    await workbench.notification(/differs from its topology file .*replicas: 0 → 1/).waitFor();
+    await workbench.notification(/differs from its topology file .*Replicas: 0 → 1/).waitFor();
     await picture('1-differs');
     await lens('Apply').click();
-    await workbench.dialog('replicas: 0 → 1').waitFor();
+    await workbench.dialog('Replicas: 0 → 1').waitFor();
     await picture('2-plan');
-    await workbench.answerDialog('replicas: 0 → 1', 'Apply');
-    await workbench.notification(/Changed .*replicas: 0 → 1/).waitFor();
+    await workbench.answerDialog('Replicas: 0 → 1', 'Apply');
+    await workbench.notification(/Changed .*Replicas: 0 → 1/).waitFor();
     await picture('3-applied');
     const limit = `maxmemory,${64 * 2 ** 20}`;
     expect(await askAll(testbed, name, 'CONFIG', 'GET', 'maxmemory')).toEqual([limit, limit]);

@@ -314,7 +314,8 @@ test('a client that cannot connect is named in the header, and its cure is one c
   await o.show(sentinel());
   const what = (words: string) => text('{0}', words);
   await o.send({ kind: 'access', access: { machine: 'laptop', answer: 'yes' } });
-  await sidePanel(o).getByText('Can a client on this machine (laptop) connect? Yes').waitFor();
+  await sidePanel(o).getByText('Clients on this machine can connect').waitFor();
+  expect(await sidePanel(o).locator('.access').getAttribute('title')).toBe('Tried from laptop');
   expect(await header(o).textContent()).not.toContain('cannot connect');
   const cure = {
     nodes: [
@@ -329,7 +330,7 @@ test('a client that cannot connect is named in the header, and its cure is one c
     access: { machine: 'laptop', answer: 'no', reason: what('it is sent astray'), cure },
   });
   await header(o).getByText('Plain clients cannot connect').waitFor();
-  await sidePanel(o).getByText('connect? No: it is sent astray').click();
+  await sidePanel(o).getByText('cannot connect: it is sent astray').click();
   await sidePanel(o).getByText('# <b>main</b> -p 7001:6379').waitFor();
   await sidePanel(o).getByText('172.18.0.2:6379 → 127.0.0.1:7001').waitFor();
   await o.page.screenshot({ path: 'test-results/page/client-access.png' });

@@ -26,7 +26,7 @@ import {
   repairableFindings,
 } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { joinTexts, type Text, text } from '../../domain/model/text';
+import { inEditor, joinTexts, type Text, text } from '../../domain/model/text';
 import { hasContainer } from '../../domain/model/topology';
 import { groupBy } from '../../domain/model/util/group-by';
 import type { FailoverStep } from '../../domain/topologies/failover/failover-plan';
@@ -126,10 +126,15 @@ export async function planRepairs(
 }
 
 const drasticRemark = (advice: Finding): Text =>
-  text(
-    '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
-    advice.what,
-    findingName(advice),
+  inEditor(
+    text(
+      '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
+      advice.what,
+      findingName(advice),
+    ),
+    text(
+      '{0}. This is only advice, and its repair recreates containers. To repair it anyway, choose Repair… on this finding in the dashboard.',
+    ),
   );
 
 /** Says which of the owner's choices are left, and how to have them changed all the same. */
@@ -137,10 +142,15 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
   findings
     .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
     .map((choice) =>
-      text(
-        '{0}. This is left as you configured it. To change it, repair it by name: {1}',
-        choice.what,
-        findingName(choice),
+      inEditor(
+        text(
+          '{0}. This is left as you configured it. To change it, repair it by name: {1}',
+          choice.what,
+          findingName(choice),
+        ),
+        text(
+          '{0}. This is left as you configured it. To change it, choose Repair… on this finding in the dashboard.',
+        ),
       ),
     );
 

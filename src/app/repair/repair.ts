@@ -17,7 +17,7 @@ import { withoutClaim } from '../../domain/model/partly-done';
 import { repairedText } from '../../domain/model/rules/remedy';
 import { currentFinding, type Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { joinTexts, type Text, text } from '../../domain/model/text';
+import { inEditor, joinTexts, type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import { groupBy } from '../../domain/model/util/group-by';
 import { checkRepair, type Sequel } from '../../operations/repair/check-repair';
@@ -273,11 +273,14 @@ async function planUnseen(
 
 const refusalRemark = (refusal: Failure, finding: Finding): Text =>
   refusal instanceof StrategyNeeded
-    ? text(
-        'This needs your decision: repair {0} with {1} ({2}).',
-        findingName(finding),
-        userAction('chooseStrategy'),
-        refusal.strategies.map(({ name }) => name).join(', '),
+    ? inEditor(
+        text(
+          'This needs your decision: repair {0} with {1} ({2}).',
+          findingName(finding),
+          userAction('chooseStrategy'),
+          refusal.strategies.map(({ name }) => name).join(', '),
+        ),
+        text('This needs your decision: choose Repair… on this finding in the dashboard.'),
       )
     : explanationOf(refusal);
 
@@ -293,21 +296,24 @@ const laterStrategy = ({ strategy }: RepairRun): StrategyChoice =>
 function riskRemark({ finding, plan }: FindingPlan, { agreed, applied }: RepairRun): Text | undefined {
   const loss = joinTexts(plan.losses ?? [], ' ');
   if (loss)
-    return text(
-      '{0} To go ahead, repair {1} with {2}.',
-      loss,
-      findingName(finding),
-      userAction('acceptLoss'),
+    return inEditor(
+      text('{0} To go ahead, repair {1} with {2}.', loss, findingName(finding), userAction('acceptLoss')),
+      text('{0} To go ahead, choose Repair… on this finding in the dashboard.'),
     );
   const risk = newRisk(plan, agreed);
   if (risk && applied.some((one) => stateOf([one.finding]) === stateOf([finding])))
     return text('Its repair was carried out, but did not solve it.');
   return (
     risk &&
-    text(
-      'This problem is repaired only if you specify it by name ({0}), because the repair has a drawback: {1}',
-      findingName(finding),
-      risk,
+    inEditor(
+      text(
+        'This problem is repaired only if you specify it by name ({0}), because the repair has a drawback: {1}',
+        findingName(finding),
+        risk,
+      ),
+      text(
+        'This problem is repaired only if you choose Repair… on it in the dashboard, because the repair has a drawback: {1}',
+      ),
     )
   );
 }

@@ -10,21 +10,32 @@ export interface Text {
   readonly args: readonly TextArg[];
   /** The `UserAction` of which this is the title. */
   readonly action?: string;
+  /** The template that the editor shows instead (`inEditor`). */
+  readonly editorKey?: string;
 }
 
 export type TextArg = string | number | Text;
 
 /** Returns the translation of an English template, or the template itself if there is none. */
-export type Translate = (template: string, action?: string) => string;
+export type Translate = (template: string, action?: string, editorKey?: string) => string;
 
 /** Creates a text from an English template with placeholders `{0}`, `{1}` …. */
 export function text(template: string, ...args: TextArg[]): Text {
   return { key: template, args };
 }
 
+/**
+ * A text that the editor words differently, because the usual one names what is typed on the command line or in a file.
+ * @param editor only its template counts. It gets the arguments of `usual`, and need not use them all
+ */
+export const inEditor = (usual: Text, editor: Text): Text => ({ ...usual, editorKey: editor.key });
+
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
 export function render(t: Text, translate: Translate = (template) => template): string {
-  const template = withSingulars(chineseJoiner(t, translate) ?? translate(t.key, t.action), t.args);
+  const template = withSingulars(
+    chineseJoiner(t, translate) ?? translate(t.key, t.action, t.editorKey),
+    t.args,
+  );
   return template.replace(
     /\{(\d+)\}( (?=([\p{sc=Han}{])))?/gu,
     (hole, n: string, space: string = '', next?: string) => {

@@ -14,6 +14,7 @@ import { render, text } from '../../../src/domain/model/text';
 import { nodeRef } from '../../../src/domain/topologies/failover/failover-plan';
 import * as checks from '../../../src/operations/repair/check-repair';
 import * as repairs from '../../../src/operations/repair/run-repair';
+import { localize } from '../../../src/ui/localize';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
@@ -34,7 +35,12 @@ const aboutOf = (repair: Repair): string => (repair.kind === 'attachReplica' ? r
  * decision, and the repair of `failing` fails.
  * @param next the problem that follows the repair of another
  */
-async function repair(next: (repaired: string) => string | undefined, named?: string, first = 'first') {
+async function repair(
+  next: (repaired: string) => string | undefined,
+  named?: string,
+  first = 'first',
+  say = render,
+) {
   const app = applicationOn(offlineMonitor(), 'here', '1.4.0');
   onTestFinished(() => app.sessions.dispose());
   let findings = [finding(first)];
@@ -67,7 +73,7 @@ async function repair(next: (repaired: string) => string | undefined, named?: st
   });
   const operation = { signal: NEVER, step() {}, acceptLoss: true };
   const { resolved, remarks } = await repairTopology(app, t.id, { finding: named }, operation);
-  return { resolved, ran, notes: remarks.map((remark) => render(remark)).join() };
+  return { resolved, ran, notes: remarks.map((remark) => say(remark)).join() };
 }
 
 const then = (second: string) => (repaired: string) => (repaired === 'first' ? second : undefined);
@@ -108,6 +114,15 @@ test.each([
   const { resolved, ran, notes } = await repair(next);
   expect([resolved, ran.length, notes]).toEqual([false, count, expect.stringMatching(why)]);
 });
+
+test.each(['lossy', 'open'])(
+  'the editor points to a button, not to a name, for a repair that is %s',
+  async (left) => {
+    const said = (await repair(then(left), undefined, undefined, localize)).notes;
+    expect(said).toContain('choose Repair… on');
+    expect(said).not.toContain('rule-');
+  },
+);
 
 test('a drastic repair that has not helped is not said to be waiting for its name', async () => {
   const { ran, notes } = await repair(() => 'lossy', undefined, 'lossy');

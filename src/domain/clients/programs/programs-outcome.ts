@@ -98,7 +98,7 @@ function passedSentence(
 ): Text {
   if (judged.some((one) => isUnnamed(one) && one.connections > 1))
     return text(
-      'No failure was seen. Connections without a name cannot be told apart, so they were judged together.',
+      'No failure was seen in your programs. Their connections without a name cannot be told apart, so they were judged together.',
     );
   const longest = Math.max(...judged.map(({ silentMs }) => silentMs));
   if (judged.length < programs.length)

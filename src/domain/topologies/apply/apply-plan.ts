@@ -5,6 +5,7 @@ import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../model/sn
 import type { Spec } from '../../model/spec';
 import { joinTexts, type Text, text } from '../../model/text';
 import type { NodeChange } from '../restart/restart-plan';
+import { fieldTitle } from './field-titles';
 import type { Values, WantedSetting } from './settings';
 import type { Goal } from './wanted-spec';
 
@@ -25,7 +26,8 @@ export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
 export const isPort = ({ field }: Difference): boolean => PORT_FIELDS.some((name) => name === field);
 
 export function describeDifference(difference: Difference): Text {
-  const { field, from, to } = difference;
+  const { from, to } = difference;
+  const field = fieldTitle(difference.field);
   if (from === to) return text('{0}: the last change was not finished', field);
   return isPort(difference)
     ? text('{0}: {1} → {2}, which needs a new topology', field, from, to)

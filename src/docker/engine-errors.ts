@@ -5,6 +5,18 @@ import { userAction } from '../domain/model/user-actions';
 /** Why an engine could not be reached. */
 export type EngineTrouble = 'notRunning' | 'noPermission' | 'unreachable';
 
+/** The images of Redis and Valkey are for Linux, and such an engine does not even list Linux containers. */
+export class WindowsContainers extends Failure {
+  constructor(engineName: string) {
+    super(text('The Docker engine "{0}" runs Windows containers, but the servers need Linux', engineName), {
+      next: text(
+        'In the menu of Docker Desktop, choose “Switch to Linux containers”, or use another Docker context.',
+      ),
+      remedies: ['retry', 'chooseContext'],
+    });
+  }
+}
+
 const TROUBLE: Readonly<Record<string, EngineTrouble>> = {
   ENOENT: 'notRunning',
   ECONNREFUSED: 'notRunning',

@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { commands, Disposable, workspace } from 'vscode';
 import type { Application } from '../app/application';
 import { BuiltInNotStarted, builtInFolder } from '../docker/connection/built-in-engine';
-import { type EngineTrouble, engineTrouble } from '../docker/engine-errors';
+import { type EngineTrouble, engineTrouble, WindowsContainers } from '../docker/engine-errors';
 import { nodeCapabilities, shownRole, topologyCapabilities } from '../domain/model/capabilities';
 import { errorMessage } from '../domain/model/failure';
 import type { Log } from '../domain/model/log';
@@ -144,12 +144,13 @@ export function tellPreviewsPatch(does: boolean): void {
 }
 
 /** The values of the context key `redisTopologyLab.engine`, which selects the welcome text. */
-type EngineState = 'idle' | 'connecting' | 'ready' | 'notStarted' | EngineTrouble;
+type EngineState = 'idle' | 'connecting' | 'ready' | 'notStarted' | 'windowsContainers' | EngineTrouble;
 
 /** Classifies an engine's status by what the user has to do about it. */
 function engineState(status: EngineStatus): EngineState {
   if (status.kind !== 'unavailable') return status.kind;
   if (status.failure instanceof BuiltInNotStarted) return 'notStarted';
+  if (status.failure instanceof WindowsContainers) return 'windowsContainers';
   return engineTrouble(status.failure) ?? 'unreachable';
 }
 

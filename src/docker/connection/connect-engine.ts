@@ -4,6 +4,7 @@ import Dockerode from 'dockerode';
 import { text } from '../../domain/model/text';
 import { timeLimits } from '../../time-limits';
 import { Connections, Engine, type Route, request } from '../engine';
+import { WindowsContainers } from '../engine-errors';
 import { SwarmEngine } from '../swarm/swarm';
 import type { Endpoint } from './endpoint';
 import { SshRoute } from './ssh-route';
@@ -50,6 +51,7 @@ export function pingEngine(
   ): Promise<{ version: string; apiVersion: string; os: string }> => {
     await engine.ping(abortSignal);
     const answer = await version({ abortSignal });
+    if (answer.Os === 'windows' && !engine.endpoint.members) throw new WindowsContainers(engine.name);
     const isDocker =
       !engine.endpoint.members && answer.Components?.some(({ Name }) => Name === 'docker-init');
     engine.dockerVersion = (isDocker && Number.parseFloat(answer.Version)) || undefined;

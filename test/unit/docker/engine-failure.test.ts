@@ -158,6 +158,14 @@ test('a socket that does not exist is an engine that does not run', async () => 
   nobody.dispose();
 });
 
+test('an engine that runs Windows containers is refused, with the way to switch', async () => {
+  answer = { status: 200, body: '{"Version":"29.1.0","ApiVersion":"1.52","Os":"windows"}' };
+  const { what, next, remedies } = await failureOf(pingEngine(engine));
+  expect(render(what)).toContain('runs Windows containers');
+  expect(next && render(next)).toContain('Switch to Linux containers');
+  expect(remedies).toEqual(['retry', 'chooseContext']);
+});
+
 test('DOCKER_HOST and its companions do not leak into an engine', async () => {
   vi.stubEnv('DOCKER_HOST', 'tcp://127.0.0.1:9');
   vi.stubEnv('DOCKER_CERT_PATH', '/nowhere');

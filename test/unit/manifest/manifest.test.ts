@@ -350,6 +350,7 @@ describe('when-clauses', () => {
     ['noPermission', ['noPermission', 'builtInEngine']],
     ['unreachable', ['unreachable']],
     ['notStarted', ['notStarted']],
+    ['windowsContainers', ['windowsContainers']],
   ])(
     'welcome a user whose engine is %s, and offer the built-in one where Docker is of no use',
     (engine, texts) => {

@@ -39,6 +39,8 @@ const DEFAULTS = {
   composeConfig: 15_000,
   /** The reply that shows whether an engine is there. */
   engineCheck: 10_000,
+  /** The same from an engine on this machine: Docker Desktop stops its virtual machine when idle, and starts it on demand. */
+  engineWaking: 30_000,
   /** A request to Kubernetes. */
   kubernetes: 8000,
   /** One for which a plugin may ask the user to log in, for example in a browser. */

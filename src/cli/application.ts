@@ -38,6 +38,10 @@ export function createApplication(options: EngineOptions, shown: Log): ClosableA
     discovery: () => ({ enabled: discovery, ignore: [] }),
     containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),
   });
+  monitor.store.subscribe(({ kind }) => {
+    const { engine } = monitor.store;
+    if (kind === 'engine' && engine.kind === 'connecting' && engine.delay) options.notify?.(engine.delay);
+  });
   return applicationOn(
     monitor,
     `redis-topology-lab (${hostname()}, process ${process.pid})`,

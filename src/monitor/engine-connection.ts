@@ -3,8 +3,10 @@ import type { Engine } from '../docker/engine';
 import { engineFailure } from '../docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../docker/events';
 import { Cancelled, errorMessage, Failure } from '../domain/model/failure';
+import { formatDuration } from '../domain/model/format';
 import type { Log } from '../domain/model/log';
 import { text } from '../domain/model/text';
+import { startTimeout, timeLimits } from '../time-limits';
 import type { Store } from './store';
 
 interface EngineLinkOptions {
@@ -123,8 +125,16 @@ export class EngineConnection {
     // Loaded on first use, since loading dockerode would slow down activation.
     const { connectEngine, pingEngine } = await import('../docker/connection/connect-engine');
     const engine = connectEngine(endpoint);
+    const stopTimer = startTimeout(timeLimits.engineCheck, () => {
+      if (!engine.local || began !== this.#closings) return;
+      const delay = text(
+        'Waiting up to {0} for Docker, which may be waking up…',
+        formatDuration(timeLimits.engineWaking),
+      );
+      store.setEngine({ kind: 'connecting', name: endpoint.name, delay });
+    });
     try {
-      const { version } = await pingEngine(engine);
+      const { version } = await pingEngine(engine).finally(stopTimer);
       if (began === this.#closings) {
         this.#engine = engine;
         this.#version = version;

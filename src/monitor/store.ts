@@ -2,6 +2,7 @@ import type { InterruptedDrill } from '../domain/clients/drill/interrupted-drill
 import { advance, awaitsDiagnosis } from '../domain/model/exercise/progress';
 import type { Failure } from '../domain/model/failure';
 import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
+import type { Text } from '../domain/model/text';
 import { deepEqual } from '../domain/model/util/deep-equal';
 import { Emitter } from '../domain/model/util/emitter';
 import type { Backup } from '../domain/topologies/backup/backup';
@@ -10,7 +11,8 @@ import { Activities } from './activities';
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
   | { readonly kind: 'idle' }
-  | { readonly kind: 'connecting'; readonly name: string }
+  /** `delay`: why it takes longer than usual, if it does. */
+  | { readonly kind: 'connecting'; readonly name: string; readonly delay?: Text }
   | { readonly kind: 'ready'; readonly name: string; readonly version: string }
   | { readonly kind: 'unavailable'; readonly name: string; readonly failure: Failure };
 

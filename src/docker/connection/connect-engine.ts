@@ -57,7 +57,9 @@ export function pingEngine(
     engine.dockerVersion = (isDocker && Number.parseFloat(answer.Version)) || undefined;
     return { version: answer.Version, apiVersion: answer.ApiVersion, os: answer.Os };
   };
-  return request(engine, what, ask, { signal, timeoutMs: timeLimits.engineCheck });
+  // A local engine that is not running refuses the connection at once, so only one that has accepted it is waited for.
+  const timeoutMs = engine.local ? timeLimits.engineWaking : timeLimits.engineCheck;
+  return request(engine, what, ask, { signal, timeoutMs });
 }
 
 /**

@@ -190,7 +190,7 @@ function describe({ status, listed, doubled }: ShownEngine, topologies: number):
     case 'idle':
       return t('not connected yet');
     case 'connecting':
-      return t('connecting…');
+      return status.delay ? localize(status.delay) : t('connecting…');
     case 'unavailable':
       return localize(withCause(status.failure));
     case 'ready':

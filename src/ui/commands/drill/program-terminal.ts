@@ -9,6 +9,10 @@ import { withPythonEnvironment } from './python-environment';
 
 const CTRL_C = '\x03';
 
+/** The names with `sun.` are for Java 18 and older. `file.encoding` would also change how the program reads its files. */
+const JAVA_OUTPUT =
+  '-Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dsun.stdout.encoding=UTF-8 -Dsun.stderr.encoding=UTF-8';
+
 /**
  * Runs a program for a drill, and shows its output. We start it ourselves instead of typing into a shell: that way its
  * exit is seen, all that it started can be stopped, and VS Code stores no password with the terminal's environment.
@@ -50,12 +54,19 @@ export class ProgramTerminal implements Pseudoterminal {
     terminal.show(true);
     this.#print(`> ${terminalText(line)}\n\n`);
     // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe,
-    // and on Windows writes it in the system's code page.
+    // and on Windows, it and Java write in the system's code page.
     const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
+    const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_OUTPUT}`.trim();
     const child = spawn(line, {
       shell: true,
       cwd: folder,
-      env: { PYTHONUNBUFFERED: '1', ...inherited, PYTHONIOENCODING: 'utf-8', ...variables },
+      env: {
+        PYTHONUNBUFFERED: '1',
+        ...inherited,
+        PYTHONIOENCODING: 'utf-8',
+        JAVA_TOOL_OPTIONS,
+        ...variables,
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: !isWindows,
       windowsHide: true,

@@ -43,6 +43,17 @@ async function answerMeasure(o: Opened, over: Parameters<typeof measured>[0] = {
   await expect.poll(counting).not.toContain('Counting keys…');
 }
 
+test('a number of slots can be typed as the button prints it', async () => {
+  const o = await open();
+  await o.show(cluster());
+  await button(bar(o), 'Move Slots…').click();
+  await input(o, 'move-count').fill('2,000');
+  await expect.poll(() => start(o).textContent()).toBe('Move 2,000 Slots');
+  await input(o, 'move-count').fill('2,5');
+  await expect.poll(() => form(o).textContent()).toContain('Enter a number of slots');
+  await o.close();
+});
+
 test('a reshard is planned while it is filled in, measured, and begun', async () => {
   const o = await open();
   await o.show(cluster());

@@ -8,7 +8,7 @@ import {
   planMoves,
 } from '../../src/domain/topologies/migration/plan-migration';
 import type { MoveForm } from '../../src/protocol';
-import { t } from '../l10n';
+import { number, t } from '../l10n';
 import type { Scene } from '../state/scene';
 
 /**
@@ -138,14 +138,23 @@ export function requestOf(draft: FormDraft, masters: Masters): MigrationRequest 
   }
 }
 
+/** Takes plain digits, and the thousands separator that the page itself prints. If that is a space, any kind will do. */
+function readCount(typed: string): number | undefined {
+  const digits = typed.replace(/\D/g, '');
+  if (!/^\d{1,5}$/.test(digits)) return undefined;
+  const count = Number(digits);
+  const printed = number(count).normalize('NFKC');
+  return [digits, printed].includes(typed.normalize('NFKC')) ? count : undefined;
+}
+
 function reshardRequest(draft: FormDraft, target: MasterSlots, masters: Masters): MigrationRequest | string {
   const givers = masters.filter((m) => m !== target && !isEmpty(m) && !draft.spared.includes(m.id));
   if (givers.length === 0) return t('Choose at least one master to take slots from.');
   const request = { kind: 'reshard', from: givers.map((m) => m.id), to: target.id } as const;
   if (draft.by === 'count') {
-    const count = countOf(draft, target, masters).trim();
-    if (!/^\d{1,5}$/.test(count)) return t('Enter a number of slots, such as 1000.');
-    return { ...request, slots: { count: Number(count) } };
+    const count = readCount(countOf(draft, target, masters).trim());
+    if (count === undefined) return t('Enter a number of slots, such as 1000.');
+    return { ...request, slots: { count } };
   }
   const ranges = parseRanges(draft.ranges);
   return ranges ? { ...request, slots: { ranges } } : t('Enter slots, such as 0-99, 7000.');

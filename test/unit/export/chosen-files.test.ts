@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Uri } from 'vscode';
 import {
   hasPermissions,
+  unusedFolder,
   writeChosenFile,
   writeNewFolder,
 } from '../../../src/ui/commands/dialogs/chosen-files';
@@ -35,7 +36,16 @@ test('an export goes to the file system of the chosen folder, not to the same pa
   expect(existsSync(chosen)).toBe(false);
 });
 
-test('so does a single file', async () => {
+test('a folder whose name is taken gets the next free number', async () => {
+  const wanted = Uri.file(join(folder, 'shop-backup'));
+  for (const name of ['shop-backup', 'shop-backup-2', 'shop-backup-3']) {
+    const free = await unusedFolder(wanted);
+    expect(free.fsPath).toBe(join(folder, name));
+    await writeNewFolder(free, FILES);
+  }
+});
+
+test('a single file goes to the chosen file system too', async () => {
   const file = join(folder, 'ca.crt');
   await writeChosenFile(elsewhere(file), 'certificate', 0o600);
   expect([...filesElsewhere.values()]).toEqual(['certificate']);

@@ -78,3 +78,10 @@ export async function chooseFolder(name: string): Promise<Uri> {
   if (!parent) throw new Cancelled();
   return Uri.joinPath(parent, name);
 }
+
+/** The folder itself if it does not exist, or else the first of `name-2`, `name-3` and so on that does not. */
+export async function unusedFolder(wanted: Uri): Promise<Uri> {
+  let folder = wanted;
+  for (let n = 2; await exists(folder); n++) folder = wanted.with({ path: `${wanted.path}-${n}` });
+  return folder;
+}

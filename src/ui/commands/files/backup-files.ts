@@ -8,7 +8,7 @@ import { exportFolderName } from '../../../domain/topologies/backup/backup';
 import type { Command } from '../../command-context';
 import { localize, t } from '../../localize';
 import { backupIdsOf } from '../../tree/top-rows';
-import { chooseFolder, firstFolder } from '../dialogs/chosen-files';
+import { chooseFolder, firstFolder, unusedFolder } from '../dialogs/chosen-files';
 import { chooseEngine, pickTopology } from '../dialogs/pick';
 import { withNotificationProgress } from '../dialogs/progress';
 import { quickPick } from '../dialogs/quick-pick';
@@ -65,7 +65,7 @@ export const exportBackupCommand: Command = async (from, args) => {
   const { monitor, log } = id === undefined ? await chooseEngine(from, args) : from;
   const backup =
     id === undefined ? await pickBackup(monitor, t('Export a backup')) : await savedData(monitor, id);
-  const folder = pathOf(await chooseFolder(exportFolderName(backup)));
+  const folder = pathOf(await unusedFolder(await chooseFolder(exportFolderName(backup))));
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
     exportBackup(monitor, backup, folder, operation),
   );

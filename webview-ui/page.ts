@@ -6,6 +6,7 @@ import { bar } from './bar';
 import { announceProgress } from './console/announce';
 import { consolePane } from './console/console';
 import { focusConsole } from './console/fields';
+import { isFollowedMaster } from './console/follow';
 import { type KeptConsole, readKeptConsole } from './console/kept';
 import { ConsoleModel } from './console/model';
 import { ConsoleRoom } from './console/room';
@@ -233,6 +234,8 @@ function onMessage(message: ToPage): void {
     if ('drill' in message) act.showDrill(message.drill);
     else if ('console' in message) {
       act.typeOn(message.console);
+      if (state.kind === 'shown' && isFollowedMaster(message.console, state.snapshot))
+        view = { ...view, isConsoleNodePicked: undefined };
       act.showConsole(true);
     } else if ('inspect' in message) inspect(message.inspect);
     else openForm(message.form, message.node);

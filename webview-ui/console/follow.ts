@@ -5,6 +5,7 @@ import {
   membersOf,
   rightfulMaster,
   type TopologyStructure,
+  topologyStructure,
 } from '../../src/domain/model/topology';
 import type { ViewState } from '../state/view-state';
 import type { ConsoleModel } from './model';
@@ -25,4 +26,12 @@ export function consoleNodeOf(
   // A learner who has just made this node a replica wants to look at it next.
   if (!master || isConsoleNodePicked || isBeingWired(snapshot)) return present;
   return model.canMove(present, master) ? master : present;
+}
+
+/** Whoever opens the console on such a node wants the master, whichever node that will be. */
+export function isFollowedMaster(id: string, snapshot: TopologySnapshot): boolean {
+  if (isBeingWired(snapshot)) return false;
+  return snapshot.shape === 'cluster'
+    ? topologyStructure(snapshot).shards.some(({ master }) => master?.id === id)
+    : rightfulMaster(snapshot)?.id === id;
 }

@@ -59,6 +59,31 @@ test('it stays on a node that the user has picked, also in a page that is made a
   for (const one of [o, again]) await one.close();
 });
 
+test('Open Console follows the master if it was used on the master, and stays on a replica', async () => {
+  for (const [opened, afterwards] of [
+    ['6379', '6380'],
+    ['6381', '6381'],
+  ]) {
+    const o = await openConsole(HEALTHY);
+    await card(o, 'sessions-6380').click();
+    await o.send({ kind: 'open', console: `sessions/sessions-${opened}` });
+    expect(await prompt(o)).toBe(opened);
+    await o.show(withRoles(1, 'master', 1));
+    expect(await prompt(o)).toBe(afterwards);
+    await o.close();
+  }
+});
+
+test('exit folds the console away, and is not sent', async () => {
+  const o = await openConsole(HEALTHY);
+  await enter(o, ' Exit ');
+  expect(await consoleCalls(o, 'run')).toEqual([]);
+  expect(await o.page.locator('#console-input').count()).toBe(0);
+  await o.send({ kind: 'open', console: 'sessions/sessions-6379' });
+  expect(await o.page.locator('#console-input').inputValue()).toBe('');
+  await o.close();
+});
+
 test('a look at the details of the master does not keep it there', async () => {
   const o = await openConsole(HEALTHY);
   await card(o, 'sessions-6379').click();

@@ -287,7 +287,7 @@ export class ConsoleModel {
     };
   }
 
-  private emptyInput(): void {
+  emptyInput(): void {
     const { setAside } = this;
     this.setAside = undefined;
     this.isPasted = false;

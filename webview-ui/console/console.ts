@@ -145,7 +145,11 @@ function onKey(event: KeyboardEvent, node: NodeSnapshot, scene: Scene): boolean 
   else if (ctrlKey || shiftKey || altKey || metaKey) return false;
   else if (key === 'Enter') {
     followLatest();
-    if (model.draft.trim() !== '') {
+    // No server knows this word: it is redis-cli that ends on it.
+    if (model.draft.trim().toLowerCase() === 'exit') {
+      model.emptyInput();
+      scene.act.showConsole(false);
+    } else if (model.draft.trim() !== '') {
       void model.submit(node);
       announceReview(model);
     }

@@ -5,9 +5,15 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Memento } from 'vscode';
 import { type DrillPlan, planDrill } from '../../../src/domain/clients/drill/plan-drill';
 import { Failure } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
+import { render, text } from '../../../src/domain/model/text';
 import { chooseDrill } from '../../../src/ui/commands/drill/choose-drill';
-import { type DrillChoice, usualChoice, victimOf } from '../../../src/ui/commands/drill/drill-choice';
+import {
+  connectionAdvice,
+  type DrillChoice,
+  setbackOf,
+  usualChoice,
+  victimOf,
+} from '../../../src/ui/commands/drill/drill-choice';
 import { needsConsent } from '../../../src/ui/commands/drill/drill-consent';
 import { beginShowing, type FakeInput, input, Uri, workspace } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
@@ -145,6 +151,29 @@ test('after a setback, Enter changes the answer that is to blame', async () => {
   box.enter();
   (await next()).enter();
   expect((await done).program).toEqual({ ...program, url: 'http://localhost:1/visits' });
+});
+
+test('a program that exits without the variables for sentinels is led to the row that sets them', async () => {
+  const choice = {
+    ...(await usualChoice(stateWith(), shop)),
+    program: { line: 'npm start', folder: '/shop' },
+  };
+  const advice = connectionAdvice('sentinel', choice);
+  expect(advice && render(advice)).toMatch(/REDIS_SENTINELS.*“Connects to”.*“Sentinels”/);
+  expect(connectionAdvice('replication', choice)).toBeUndefined();
+  expect(setbackOf('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({ field: 'program' });
+
+  const done = summary({ ...choice, setback: setbackOf('sentinel', choice, false) });
+  const rows = await next();
+  await vi.waitFor(() =>
+    expect(rows.items.find(({ label }) => label.includes('Connects to'))?.detail).toContain(
+      'REDIS_SENTINELS',
+    ),
+  );
+  rows.enter();
+  (await next()).choose('Sentinels');
+  (await next()).enter();
+  expect((await done).connection).toBe('nodes');
 });
 
 test('a dialog follows for other people’s servers and for warnings, and otherwise not', async () => {

@@ -15,6 +15,7 @@ import {
   breakableNodes,
   CONNECTIONS,
   type Connection,
+  connectionAdvice,
   type DrillChoice,
   fitted,
   isVictimOpen,
@@ -106,13 +107,15 @@ function fieldRows({ topology, isEndpointInUse }: DrillSurroundings, choice: Dri
   ];
 }
 
-function programRows(shape: Shape, { program, connection, setback }: DrillChoice): Row[] {
+function programRows(shape: Shape, choice: DrillChoice): Row[] {
+  const { program, connection, setback } = choice;
   const label = `$(terminal) ${t('Program')}`;
   if (!program) {
     const none = testClientsOnly();
     return [{ value: 'program', label, description: none.label, detail: none.detail }];
   }
   const way = connectionItem(shape, connection);
+  const advice = setback && connectionAdvice(shape, choice);
   const urlTrouble = setback?.url
     ? t('{0} did not work. Enter another URL.', setback.url)
     : t('Your program did not use Redis. If it is a web server, enter a URL.');
@@ -122,7 +125,7 @@ function programRows(shape: Shape, { program, connection, setback }: DrillChoice
       label,
       description: program.line,
       detail:
-        setback?.field === 'program'
+        setback && setback.field !== 'url'
           ? `$(warning) ${t('This command did not work. Its output is in the terminal.')}`
           : t('It is started in the folder {0}, and stopped after the drill.', basename(program.folder)),
     },
@@ -132,7 +135,12 @@ function programRows(shape: Shape, { program, connection, setback }: DrillChoice
       description: program.url ?? t('Offered if your program prints one and is idle'),
       ...(setback?.field === 'url' && { description: t('None'), detail: `$(warning) ${urlTrouble}` }),
     },
-    { value: 'connection', label: `$(plug) ${t('Connects to')}`, description: way.label, detail: way.detail },
+    {
+      value: 'connection',
+      label: `$(plug) ${t('Connects to')}`,
+      description: way.label,
+      detail: advice ? `$(warning) ${localize(advice)}` : way.detail,
+    },
   ];
 }
 

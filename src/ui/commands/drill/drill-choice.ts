@@ -5,7 +5,7 @@ import type { OldConnections } from '../../../domain/clients/programs/old-connec
 import { existing, Failure } from '../../../domain/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../domain/model/snapshot';
 import type { Shape } from '../../../domain/model/spec';
-import { text } from '../../../domain/model/text';
+import { type Text, text } from '../../../domain/model/text';
 import { observedRole, topologyStructure } from '../../../domain/model/topology';
 import { type ChosenProgram, rememberedPrograms, usualProgram } from './choose-program';
 
@@ -34,8 +34,21 @@ export interface DrillChoice {
 
 /** The answer that is most likely to blame, with the URL that was requested in vain. */
 export interface Setback {
-  readonly field: 'program' | 'url';
+  readonly field: 'program' | 'url' | 'connection';
   readonly url?: string | undefined;
+}
+
+/** Says how to get the variables for sentinels, if the topology has sentinels and the drill hides them. */
+export function connectionAdvice(shape: Shape, { connection }: DrillChoice): Text | undefined {
+  return shape === 'sentinel' && connection === 'endpoint'
+    ? text('If your program reads REDIS_SENTINELS, change “Connects to” from “One address” to “Sentinels”.')
+    : undefined;
+}
+
+/** What to ask again after a program did not get to work. @param isIdle false if it has exited */
+export function setbackOf(shape: Shape, choice: DrillChoice, isIdle: boolean): Setback {
+  if (isIdle) return { field: 'url', url: choice.program?.url };
+  return { field: connectionAdvice(shape, choice) ? 'connection' : 'program' };
 }
 
 /** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */

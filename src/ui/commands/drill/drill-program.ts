@@ -9,13 +9,13 @@ import { proposeDrill } from '../../../app/proposals/drill';
 import { connectionHint } from '../../../domain/clients/drill/connection-hint';
 import { Failure } from '../../../domain/model/failure';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
-import { text } from '../../../domain/model/text';
+import { joinTexts, text } from '../../../domain/model/text';
 import type { CommandContext } from '../../command-context';
 import { localize, t } from '../../localize';
 import { openedEndpoint } from '../clients/endpoint';
 import { confirm, runWithProgress } from '../dialogs/confirm';
 import { assertTrusted, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
-import { type DrillChoice, isVictimOpen, type Setback } from './drill-choice';
+import { connectionAdvice, type DrillChoice, isVictimOpen, type Setback, setbackOf } from './drill-choice';
 import { offerUrl } from './offer-url';
 import { ProgramTerminal } from './program-terminal';
 
@@ -65,7 +65,9 @@ export async function drillUserProgram(
     await forgetProgram(workspaceState, program);
     const url = setback.field === 'url' ? undefined : program.url;
     failed.set(id, { ...choice, program: { ...program, url }, setback });
-    const { what, why, next } = error;
+    const { what, why } = error;
+    const advice = [connectionAdvice(topology.shape, choice), error.next].filter((one) => one !== undefined);
+    const next = joinTexts(advice, ' ');
     throw new Failure(what, { why, next, remedies: ['retry', 'showLog'], cause: error });
   };
   const { at } = await runWithProgress(context, title, async (operation, report) => {
@@ -96,7 +98,7 @@ export async function drillUserProgram(
         return url;
       },
       noteUnusable(isIdle) {
-        setback = isIdle ? { field: 'url', url: program.url } : { field: 'program' };
+        setback = setbackOf(topology.shape, { ...choice, program }, isIdle);
       },
       urlAdvice: text(
         'Your program has to connect with REDIS_URL and related variables, or with copied connection code. If it is a web server, enter a URL that makes it use Redis.',

@@ -35,6 +35,7 @@ import {
   type Plan,
   planTopology,
 } from '../../domain/topologies/create/plan-topology';
+import { rejectedLine } from '../../domain/topologies/create/rejected-line';
 import { canLockOut } from '../../domain/topologies/create/seed-lockout';
 import { specProblems } from '../../domain/topologies/create/validate-spec';
 import { writeExercise } from '../../monitor/exercise-volumes';
@@ -225,7 +226,10 @@ async function createOnce(
       next: text('When the engine responds again, remove the rest with {0}.', userAction('removeTopology')),
     });
     if (!(error instanceof ServerEnded)) throw error;
-    throw onUntestedVersion(error, spec.image, await serverVersionOf(engine, spec.image, NEVER));
+    throw (
+      rejectedLine(error, spec.extraConfig) ??
+      onUntestedVersion(error, spec.image, await serverVersionOf(engine, spec.image, NEVER))
+    );
   } finally {
     for (const connection of connections) connection.close();
     monitor.credentials.logInAs(id, undefined);

@@ -14,6 +14,8 @@ type Kind = 'none' | 'generated' | 'own' | 'users';
 /** Asks who may connect: anyone, anyone with the password, or users with permissions. Passwords are never shown. */
 export const passwordStep: Step<Draft> = async (ask, draft) => {
   const { appRights: rights, ...spec } = draft.spec;
+  const typed = draft.isPasswordTyped ? draft.password : undefined;
+  const passwordKind = typed === undefined ? 'generated' : 'own';
   for (;;) {
     const kind = await ask.pick<Kind>({
       placeholder: t('How should clients authenticate?'),
@@ -31,7 +33,7 @@ export const passwordStep: Step<Draft> = async (ask, draft) => {
           detail: t('Everyone needs a user name; programs use “app”, with the rights you choose.'),
         },
       ],
-      isActive: (value) => value === (draft.spec.auth === 'password' ? 'generated' : draft.spec.auth),
+      isActive: (value) => value === (draft.spec.auth === 'password' ? passwordKind : draft.spec.auth),
     });
     if (kind === undefined) return undefined;
     if (kind === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
@@ -41,8 +43,9 @@ export const passwordStep: Step<Draft> = async (ask, draft) => {
         return { ...draft, spec: { ...spec, auth: 'users', appRights: chosen }, password: undefined };
       continue;
     }
-    const password = kind === 'generated' ? generatePassword() : await ownPassword(ask.title);
-    if (password !== undefined) return { ...draft, spec: { ...spec, auth: 'password' }, password };
+    const password = kind === 'generated' ? generatePassword() : await ownPassword(ask.title, typed);
+    if (password !== undefined)
+      return { ...draft, spec: { ...spec, auth: 'password' }, password, isPasswordTyped: kind === 'own' };
   }
 };
 
@@ -53,10 +56,10 @@ function whoReachesPorts(): string {
     : t('Ports are open to everyone who can reach this machine on {0}.', publishOn);
 }
 
-function ownPassword(title: string): Promise<string | undefined> {
+function ownPassword(title: string, present = ''): Promise<string | undefined> {
   return askLine(title, {
     prompt: t('Password of every data node (requirepass, masterauth)'),
-    value: '',
+    value: present,
     masked: true,
     validate: (typed) => forbid(passwordProblem(typed)),
   });

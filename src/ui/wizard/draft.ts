@@ -19,6 +19,8 @@ export interface Draft {
   readonly spec: Spec;
   /** Set if and only if `spec.auth` is `password`. */
   readonly password: string | undefined;
+  /** Whether the user has typed that password, as opposed to having it generated. */
+  readonly isPasswordTyped?: boolean;
   /** The machines of a Swarm that get nodes; all that respond if the user has not chosen. */
   readonly machines?: readonly string[];
 }

@@ -7,6 +7,7 @@ import {
   type Spec,
 } from '../../domain/model/spec';
 import { type Text, text } from '../../domain/model/text';
+import { misspelling } from '../../domain/topologies/create/rejected-line';
 import {
   describeAuth,
   describeClients,
@@ -25,7 +26,7 @@ import { localize, t } from '../localize';
 import { settings } from '../settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
 import type { Draft, WizardContext } from './draft';
-import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, wholeNumber } from './prompt';
+import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, warn, wholeNumber } from './prompt';
 
 interface Outcome {
   readonly draft: Draft;
@@ -362,7 +363,7 @@ function askDirective(title: string, present: string): Promise<string | undefine
   return askLine(title, {
     prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
     value: present,
-    validate: (typed) => forbid(extraConfigProblem(typed)),
+    validate: (typed) => forbid(extraConfigProblem(typed)) ?? warn(misspelling(typed)),
   });
 }
 

@@ -236,7 +236,7 @@ export function forbid(what: Text | undefined): Remark {
 }
 
 /** A warning for an input box: the value is allowed but unwise. */
-function warn(what: Text | undefined): Remark {
+export function warn(what: Text | undefined): Remark {
   return what && { message: localize(what), severity: vscode.InputBoxValidationSeverity.Warning };
 }
 

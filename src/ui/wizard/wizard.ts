@@ -8,7 +8,7 @@ import { localize, t } from '../localize';
 import { settings } from '../settings';
 import { type Draft, firstDraft, surroundingsOf, type WizardContext } from './draft';
 import { imageStep, nameStep } from './name-image';
-import { createItem, optionsMenu } from './options';
+import { createItem, optionStep, optionsMenu } from './options';
 import { askInTurn, type Choice, type Step } from './prompt';
 import { shapeStep, sizeStep } from './shape-size';
 
@@ -39,10 +39,10 @@ export async function runWizard(
   }
 }
 
-/** The previous answers, and which of them turned out to be unavailable. */
+/** The previous answers, and which of them turned out to be unusable. */
 export interface Correction {
   readonly draft: Draft;
-  readonly wrong: 'image' | 'ports';
+  readonly wrong: 'image' | 'ports' | 'lines';
 }
 
 export const SUMMARY_STEP = 1;
@@ -50,7 +50,10 @@ export const SUMMARY_STEP = 1;
 /** The steps in order. */
 export function wizardSteps(context: WizardContext, correction?: Correction): Step<Draft>[] {
   const unavailable = correction?.wrong === 'image' ? correction.draft.spec.image : undefined;
-  return [shapeStep(context.needsHostClients), summaryStep(context, unavailable)];
+  return [
+    shapeStep(context.needsHostClients),
+    summaryStep(context, unavailable, correction?.wrong === 'lines'),
+  ];
 }
 
 type Field = 'name' | 'size' | 'image';
@@ -58,21 +61,30 @@ type Field = 'name' | 'size' | 'image';
 /**
  * Shows what will be created, on ports that are free now; Enter creates it.
  * @param unavailable an image that could not be pulled; the step then begins by asking for another
+ * @param hasWrongLine whether it begins with the configuration lines, because a server has rejected one
  */
-function summaryStep(context: WizardContext, unavailable: string | undefined): Step<Draft> {
-  const questions: Record<Field, Step<Draft>> = {
+function summaryStep(
+  context: WizardContext,
+  unavailable: string | undefined,
+  hasWrongLine: boolean,
+): Step<Draft> {
+  const questions: Record<Field | 'lines', Step<Draft>> = {
+    lines: optionStep('extraConfig', context),
     name: nameStep(context),
     size: sizeStep,
     image: imageStep(context, unavailable),
   };
   let needsImage = unavailable !== undefined;
+  let needsLines = hasWrongLine;
   return async (ask, draft, keep) => {
     let now: Draft = { ...draft, spec: { ...draft.spec, image: draft.spec.image || context.defaultImage } };
-    const edit = async (field: Field): Promise<void> => {
+    const edit = async (field: Field | 'lines'): Promise<void> => {
       now = (await askInTurn({ title: ask.title, within: true }, [questions[field]], now)) ?? now;
     };
     if (needsImage) await edit('image');
+    if (needsLines) await edit('lines');
     needsImage = false;
+    needsLines = false;
     for (;;) {
       const wanted = now;
       const items = context.withFreePorts(wanted.spec).then((spec) => {

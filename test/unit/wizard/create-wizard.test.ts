@@ -220,6 +220,45 @@ test('more options: each shows its value, changes it, and is kept when going bac
   expect(password).toMatch(/^[A-Za-z2-9]{32}$/);
 });
 
+test('a typed password is preselected and kept when its question is opened again', async () => {
+  const done = run();
+  (await next()).enter();
+  (await next()).choose('More options');
+  (await next()).choose('Password or users');
+  (await next()).choose('Enter a password');
+  const first = await next();
+  first.type('my-own-secret');
+  first.enter();
+  (await next()).choose('Password or users');
+  (await next()).enter();
+  const again = await next();
+  expect([again.kind, again.value]).toEqual(['text', 'my-own-secret']);
+  again.enter();
+  (await next()).choose('Create');
+  expect((await done).password).toBe('my-own-secret');
+});
+
+test('a misspelled configuration line is named while it is typed, and can be corrected with all answers kept', async () => {
+  const { spec } = firstDraft([]);
+  const draft = {
+    spec: { ...spec, name: 'shop', extraConfig: ['maxmemory-polcy noeviction'] },
+    password: undefined,
+  };
+  const done = run({ correction: { draft, wrong: 'lines' } });
+  (await next()).choose('maxmemory-polcy');
+  const line = await next();
+  line.type('maxmemory-polcy allkeys-lru');
+  await vi.waitFor(() =>
+    expect(line.validationMessage?.message).toContain('Did you mean “maxmemory-policy”?'),
+  );
+  line.type('maxmemory-policy allkeys-lru');
+  await vi.waitFor(() => expect(line.validationMessage).toBeUndefined());
+  line.enter();
+  (await next()).choose('Done');
+  (await next()).enter();
+  expect((await done).spec).toMatchObject({ name: 'shop', extraConfig: ['maxmemory-policy allkeys-lru'] });
+});
+
 test('Escape within a step goes one question back, and loses nothing', async () => {
   const done = run();
   (await next()).enter();

@@ -4,6 +4,7 @@ import { listBackups } from '../../../docker/volumes/volumes';
 import { capabilities, startableNodes } from '../../../domain/model/capabilities';
 import { errorMessage, Failure } from '../../../domain/model/failure';
 import { type Text, text } from '../../../domain/model/text';
+import { RejectedLine } from '../../../domain/topologies/create/rejected-line';
 import type { EngineMonitor } from '../../../monitor/engine-monitor';
 import type { Command, CommandContext } from '../../command-context';
 import { joinNames, t } from '../../localize';
@@ -42,7 +43,10 @@ async function create(context: CommandContext, draft: Draft): Promise<void> {
   const id = await runWithProgress(context, t('Creating {0}', spec.name), run).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     throw new FailedAfterAnswers(error, {
-      retry: () => create(context, draft),
+      retry: () =>
+        error instanceof RejectedLine
+          ? askAndCreate(context, { draft, wrong: 'lines' })
+          : create(context, draft),
       chooseImage: () => askAndCreate(context, { draft, wrong: 'image' }),
       choosePorts: () => askAndCreate(context, { draft, wrong: 'ports' }),
     });

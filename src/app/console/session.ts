@@ -379,6 +379,10 @@ export class ConsoleSession {
     const list = await this.#observer.commands(node);
     if (reply.kind === 'error') {
       const shownKeys = keys.map(decode).filter((key) => masked.words.includes(key));
+      const dataNode =
+        node.intended === 'sentinel'
+          ? attempt.topology.nodes.find(({ answer }) => answer.kind === 'data')
+          : undefined;
       const note = explainError({
         ...masked,
         node,
@@ -386,6 +390,7 @@ export class ConsoleSession {
         error: reply.value,
         keys: shownKeys,
         list,
+        dataCommands: dataNode && (await this.#observer.commands(dataNode)),
       });
       const { unfollowed } = attempt;
       return this.#transcript.update(entry, {

@@ -2,10 +2,12 @@ import { knows, sentinelNodes, viewsOf } from '../model/exercise/nodes';
 import { SLOT_COUNT } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
 import { slotOwners } from '../model/slots/slot-owners';
+import type { NodeSnapshot } from '../model/snapshot';
 import { text } from '../model/text';
 import {
   dataNodes,
   masterOf,
+  nodeAt,
   observedRole,
   ownSlots,
   rightfulMaster,
@@ -20,6 +22,7 @@ import { findCommand, type ListedCommand } from './command-list';
 import { type Note, warning } from './entry';
 import { toAscii } from './full-width';
 import { asSentinelSet, slotRangesIn } from './rewrite';
+import { isMistake, withSoundAdvice } from './suggestions';
 
 /** A command that a server has rejected, without its passwords. */
 export interface Rejected extends Typed {
@@ -27,6 +30,8 @@ export interface Rejected extends Typed {
   readonly error: string;
   readonly keys: readonly string[];
   readonly list: readonly ListedCommand[];
+  /** If a sentinel has rejected it: the commands of a data node. */
+  readonly dataCommands?: readonly ListedCommand[] | undefined;
 }
 
 type Explanation = (rejected: Rejected) => Note | undefined;
@@ -47,7 +52,7 @@ export function explainError(rejected: Rejected): Note | undefined {
     spelling,
   ]) {
     const note = explain(rejected);
-    if (note) return note;
+    if (note) return withSoundAdvice(note, rejected.topology, rejected.list);
   }
   return undefined;
 }
@@ -377,19 +382,40 @@ const address: Explanation = ({ words, error, node, topology }) => {
   );
 };
 
-const wrongKindOfNode: Explanation = ({ words, line, error, node, topology, list }) => {
+/** The data node for a command that was typed on a sentinel. */
+function dataNodeFor({ words, topology, dataCommands = [] }: Rejected): NodeSnapshot | undefined {
+  if (dataCommands.length > 0 && !findCommand(dataCommands, words)) return undefined;
+  const master = rightfulMaster(topology);
+  if (!isCommand(words, 'REPLICAOF', 'SLAVEOF'))
+    return master ?? dataNodes(topology).find((node) => observedRole(node) === 'master');
+  const source = nodeAt(topology, words[1] ?? '', Number(words[2]));
+  return dataNodes(topology).find(
+    (node) =>
+      observedRole(node) &&
+      node !== master &&
+      masterOf(node, topology) !== source &&
+      !isMistake({ words, node, topology }),
+  );
+}
+
+const wrongKindOfNode: Explanation = (rejected) => {
+  const { words, line, error, node, topology, list } = rejected;
   if (/cluster support disabled/.test(error))
     return warning(text('{0} is not a cluster node, so it has no CLUSTER commands.', node.name));
   if (/SELECT is not allowed/.test(error)) return warning(text('This cluster has only database 0.'));
   if (!/unknown command/i.test(error)) return undefined;
   if (isCommand(words, 'SENTINEL'))
-    return warning(text('Only sentinels have SENTINEL commands.'), sentinelNodes(topology)[0], line);
+    return warning(
+      text('Only sentinels have SENTINEL commands.'),
+      sentinelNodes(topology).find((one) => observedRole(one) && !isMistake({ words, node: one, topology })),
+      line,
+    );
   if (node.intended !== 'sentinel' || closestWord(words[0] ?? '', ['SENTINEL'])) return undefined;
   if (!isCommand(words, 'SET') && findCommand(list, ['SENTINEL', ...words])?.name.includes(' '))
     return undefined;
   return warning(
     text('{0} is a sentinel, which stores no keys and supports only a few commands.', node.name),
-    rightfulMaster(topology) ?? dataNodes(topology)[0],
+    dataNodeFor(rejected),
     line,
   );
 };

@@ -1,5 +1,5 @@
 import { isLocalhost } from '../model/addresses/addresses';
-import { knows, MASTER_NAME, sentinelNodes, viewsOf } from '../model/exercise/nodes';
+import { knows, MASTER_NAME, SENTINEL_SETTINGS, sentinelNodes, viewsOf } from '../model/exercise/nodes';
 import { currentStep } from '../model/exercise/progress';
 import { isInLoop } from '../model/health/replica-chains';
 import { SLOT_COUNT } from '../model/slot-ranges';
@@ -9,6 +9,7 @@ import { masterOf, nodeAt, observedRole, ownSlots, rootMaster, sentinelsMaster }
 import { addressWords, nodeWithId, wrongAddress } from './addresses';
 import { hasOption, isCommand, joinWords, type Typed } from './command-line';
 import { info, type Note, warning } from './entry';
+import { withSoundAdvice } from './suggestions';
 
 /** What has come of a command so far. */
 export interface Effect {
@@ -28,7 +29,16 @@ const DOUBTFUL_MS = 2000;
 const settled = (note: Note): Effect => ({ note, patienceMs: 0 });
 
 /** How to tell the effect of a command whose OK only means that the server will try; undefined for other commands. */
-export function followUpOf({ words, node }: Typed): FollowUp | undefined {
+export function followUpOf(typed: Typed): FollowUp | undefined {
+  const followUp = followUpByCommand(typed);
+  if (!followUp) return undefined;
+  return (now, before) => {
+    const effect = followUp(now, before);
+    return { ...effect, note: withSoundAdvice(effect.note, now.topology) };
+  };
+}
+
+function followUpByCommand({ words, node }: Typed): FollowUp | undefined {
   const is = (...names: string[]): boolean => isCommand(words, ...names);
   if (is('CLUSTER MEET')) return meet;
   if (is('REPLICAOF', 'SLAVEOF', 'CLUSTER REPLICATE')) return hasOption(words, 'ONE') ? promotion : link;
@@ -127,6 +137,9 @@ const link: FollowUp = (now) => {
       note: info(text('{0} has been assigned a different master in the meantime.', node.name)),
       patienceMs: DOUBTFUL_MS,
     };
+  // Sentinels would undo a promotion.
+  const chosen = sentinelsMaster(topology);
+  const undo = chosen ? correct(addressWords(chosen)) : 'REPLICAOF NO ONE';
   if (master === node || (masterPort === node.port && isLocalhost(masterHost)))
     return settled(
       warning(
@@ -135,7 +148,7 @@ const link: FollowUp = (now) => {
           node.name,
         ),
         node,
-        'REPLICAOF NO ONE',
+        undo,
       ),
     );
   if (isInLoop(node, topology))
@@ -146,7 +159,7 @@ const link: FollowUp = (now) => {
           node.name,
         ),
         node,
-        'REPLICAOF NO ONE',
+        undo,
       ),
       patienceMs: DOUBTFUL_MS,
     };
@@ -212,8 +225,11 @@ const monitor: FollowUp = (now) => {
     return { note: info(text('{0} no longer monitors that address.', node.name)), patienceMs: DOUBTFUL_MS };
   const remove = joinWords(['SENTINEL', 'REMOVE', name]);
   const wanted = currentStep(topology) ? MASTER_NAME : name;
+  const count = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);
+  const reachable = view.quorum > count ? Math.floor(count / 2) + 1 : view.quorum;
+  const quorum = currentStep(topology) ? SENTINEL_SETTINGS.quorum : reachable;
   const correct = (address: string): string =>
-    `${remove}\n${joinWords(['SENTINEL', 'MONITOR', wanted])} ${address} ${view.quorum}`;
+    `${remove}\n${joinWords(['SENTINEL', 'MONITOR', wanted])} ${address} ${quorum}`;
   if (!view.masterRunId) return unreached(now, view.masterIp, view.masterPort, { correct, inspect: remove });
   const master = nodeAt(topology, view.masterIp, view.masterPort);
   if (master && observedRole(master) === 'replica') {
@@ -229,7 +245,6 @@ const monitor: FollowUp = (now) => {
         correct(`${view.masterIp} ${view.masterPort}`),
       ),
     );
-  const count = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);
   return settled(
     view.quorum > count
       ? warning(
@@ -240,7 +255,7 @@ const monitor: FollowUp = (now) => {
             count,
           ),
           node,
-          joinWords(['SENTINEL', 'SET', name, 'quorum', `${Math.floor(count / 2) + 1}`]),
+          joinWords(['SENTINEL', 'SET', name, 'quorum', `${quorum}`]),
         )
       : info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)),
   );

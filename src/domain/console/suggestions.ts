@@ -1,0 +1,82 @@
+import { knows, MASTER_NAME, SENTINEL_SETTINGS, sentinelNodes, viewsOf } from '../model/exercise/nodes';
+import { currentStep } from '../model/exercise/progress';
+import { SLOT_COUNT, type SlotRange, slotsInBoth } from '../model/slot-ranges';
+import type { TopologySnapshot } from '../model/snapshot';
+import { nodeAt, observedRole, ownSlots, rootMaster, sentinelsMaster } from '../model/topology';
+import { nodeWithId } from './addresses';
+import { decode, hasOption, isCommand, splitLine, type Typed } from './command-line';
+import { findCommand, type ListedCommand } from './command-list';
+import type { Note } from './entry';
+
+/** Whether the nodes' present state shows that a command would be rejected, or be followed by a warning. */
+export function isMistake(typed: Typed, list: readonly ListedCommand[] = []): boolean {
+  const { words, node, topology } = typed;
+  const is = (...names: string[]): boolean => isCommand(words, ...names);
+  const role = observedRole(node);
+  if (is('CLUSTER') && topology.shape !== 'cluster') return true;
+  if (is('SENTINEL') && node.intended !== 'sentinel') return true;
+  if (is('REPLICAOF', 'SLAVEOF')) return !mayFollow(typed);
+  if (is('SENTINEL MONITOR')) return !mayMonitor(typed);
+  if (is('CLUSTER MEET'))
+    return [undefined, node].includes(nodeAt(topology, words[2] ?? '', Number(words[3])));
+  if (is('CLUSTER REPLICATE')) {
+    const master = nodeWithId(topology, words[2]);
+    if (!master || master === node || observedRole(master) !== 'master') return true;
+    return !knows(node, master) || ownSlots(node).length > 0;
+  }
+  if (is('CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE')) return role === 'replica' || !areFree(typed);
+  const listed = findCommand(list, words);
+  const facts = node.answer.kind === 'data' && !node.answer.cluster ? node.answer.replication : undefined;
+  return facts?.role === 'replica' && facts.readOnly && listed?.hasKeys === true && !listed.isReadOnly;
+}
+
+function mayFollow({ words, node, topology }: Typed): boolean {
+  if (topology.shape === 'cluster' || node.intended === 'sentinel' || words.length !== 3) return false;
+  const chosen = sentinelsMaster(topology);
+  if (hasOption(words, 'ONE')) return !chosen || chosen === node;
+  const source = nodeAt(topology, words[1] ?? '', Number(words[2]));
+  const root = source && rootMaster(source, topology);
+  if (!root || root === node || source === node || (chosen && chosen !== root)) return false;
+  return source === root || (topology.shape === 'replication' && !currentStep(topology));
+}
+
+function mayMonitor({ words, node, topology }: Typed): boolean {
+  const [, , name, host = '', port, quorum] = words;
+  const master = nodeAt(topology, host, Number(port));
+  if (!master || observedRole(master) !== 'master') return false;
+  if (viewsOf(node).some(({ masterName }) => masterName === name)) return false;
+  return currentStep(topology)
+    ? name === MASTER_NAME && Number(quorum) === SENTINEL_SETTINGS.quorum
+    : Number(quorum) <= sentinelNodes(topology).length;
+}
+
+function areFree({ words, topology }: Typed): boolean {
+  const numbers = words.slice(2).map(Number);
+  const ranges = numbers.flatMap((first, i): SlotRange[] => {
+    if (isCommand(words, 'CLUSTER ADDSLOTS')) return [[first, first]];
+    return i % 2 === 0 ? [[first, numbers[i + 1] ?? Number.NaN]] : [];
+  });
+  return ranges.every(
+    (range) =>
+      range[0] <= range[1] &&
+      range[1] < SLOT_COUNT &&
+      topology.nodes.every((node) => slotsInBoth(ownSlots(node), [range]).length === 0),
+  );
+}
+
+/** The note, without what it suggests if that would be a mistake too: correcting one thing can leave another wrong. */
+export function withSoundAdvice(
+  note: Note,
+  topology: TopologySnapshot,
+  list: readonly ListedCommand[] = [],
+): Note {
+  let node = topology.nodes.find(({ name }) => name === note.instead?.node);
+  for (const line of note.instead?.line.split('\n') ?? []) {
+    const words = (splitLine(line) ?? []).map(decode);
+    if (node && isMistake({ words, node, topology }, list)) return { ...note, instead: undefined };
+    // The next line may monitor the same name again.
+    if (node?.answer.kind === 'sentinel' && isCommand(words, 'SENTINEL REMOVE'))
+      node = { ...node, answer: { ...node.answer, views: [] } };
+  }
+  return note;
+}

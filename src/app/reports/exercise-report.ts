@@ -6,7 +6,7 @@ import type { ExerciseProgress, TopologySnapshot } from '../../domain/model/snap
 import { nameList, type Text, text } from '../../domain/model/text';
 import { type Document, note, type Section, type SectionPart, stamp } from './document';
 import { Appendix } from './exercise-appendix';
-import { containerTable, resultParts, serverVersion } from './exercise-result';
+import { containerTable, layoutsOf, resultParts, serverVersion } from './exercise-result';
 import { byStep, stepParts, wasHelped } from './exercise-steps';
 import { THEORY } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
@@ -43,8 +43,8 @@ export function exerciseDocument(works: readonly ExerciseWork[], at: number): Do
 }
 
 /** How far an exercise has got, with whose help, and whether its result works. */
-function summary({ progress: { shape, done }, entries, findings }: ExerciseWork): Text {
-  const steps = byStep(entries, STEPS[shape]);
+function summary({ topology, progress: { shape, done }, entries, findings }: ExerciseWork): Text {
+  const steps = byStep(entries, STEPS[shape], layoutsOf(topology, entries));
   const helped = steps.flatMap((step, i) => (wasHelped(step) ? [i + 1] : []));
   const progress =
     helped.length > 0
@@ -89,7 +89,9 @@ function chapter(work: ExerciseWork, number: number, appendix: Appendix): Sectio
       heading(text('{0}.2 Environment', number)),
       ...environmentParts(work),
       heading(text('{0}.3 Steps', number)),
-      ...byStep(entries, STEPS[shape]).flatMap((step, i) => stepParts(step, i + 1, i < done, refer)),
+      ...byStep(entries, STEPS[shape], layoutsOf(topology, entries)).flatMap((step, i) =>
+        stepParts(step, i + 1, i < done, refer),
+      ),
       heading(text('{0}.4 Verification', number)),
       ...verificationParts(shape, entries),
       heading(text('{0}.5 Result', number)),

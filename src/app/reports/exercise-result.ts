@@ -16,6 +16,12 @@ function finalLayout(
   return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: layoutOf(topology) };
 }
 
+/** The nodes now and at each check: one that is stopped has no address. */
+export const layoutsOf = (topology: TopologySnapshot, entries: readonly ConsoleEntry[]): NodeLayout[] => [
+  ...layoutOf(topology),
+  ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : [])),
+];
+
 export const serverVersion = (
   topology: TopologySnapshot,
   entries: readonly ConsoleEntry[],

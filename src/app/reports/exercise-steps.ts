@@ -1,15 +1,18 @@
 import { type ConsoleEntry, hasWorked, promptOf } from '../../domain/console/entry';
 import { REPLICATION_FIELDS } from '../../domain/model/exercise/evidence';
+import type { NodeLayout } from '../../domain/model/exercise/layout';
 import { LESSONS } from '../../domain/model/exercise/lessons';
 import type { StepId } from '../../domain/model/exercise/progress';
 import { STEP_CHECKS } from '../../domain/model/exercise/step-checks';
 import { type Text, text } from '../../domain/model/text';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import { type Cell, note, type SectionPart, stamp } from './document';
+import { type Credit, creditsOf } from './exercise-credit';
 
 export interface StepWork {
   readonly id: StepId;
   readonly sent: ConsoleEntry[];
+  readonly credits: ReadonlyMap<ConsoleEntry, Credit>;
   /** What releases up to 1.6 recorded in place of evidence. By node: two windows may both have recorded it. */
   readonly checks: Map<string, ConsoleEntry>;
 }
@@ -52,14 +55,23 @@ function withoutRepeats(entries: readonly ConsoleEntry[]): ConsoleEntry[] {
   return kept;
 }
 
-/** A tick can come before a step's last command, and after the next step's first, so the command counts too. */
-export function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[]): StepWork[] {
-  const steps = ids.map((id): StepWork => ({ id, sent: [], checks: new Map() }));
+/**
+ * A command belongs to the step whose state it brought about. Others go by when they were typed, and by their kind: a
+ * tick can come before a step's last command, and after the next step's first.
+ */
+export function byStep(
+  entries: readonly ConsoleEntry[],
+  ids: readonly StepId[],
+  nodes: readonly NodeLayout[],
+): StepWork[] {
+  const commands = withoutRepeats(entries.filter(({ by }) => by !== 'check'));
+  const credits = creditsOf(commands, ids, nodes);
+  const steps = ids.map((id): StepWork => ({ id, sent: [], credits, checks: new Map() }));
   const openAt = ({ step = 0 }: ConsoleEntry): number => Math.min(step, steps.length - 1);
   for (const entry of entries)
     if (entry.by === 'check' && !entry.evidence) steps[openAt(entry)]?.checks.set(entry.node, entry);
   let previous = 0;
-  for (const entry of withoutRepeats(entries.filter(({ by }) => by !== 'check'))) {
+  for (const entry of commands) {
     const { by, line, step = 0 } = entry;
     const open = openAt(entry);
     const recent = Math.max(previous, step - 1);
@@ -67,6 +79,13 @@ export function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[])
     // After the last tick, a learner may still try out the result. Whatever else is done closes the steps.
     if (step > open && !hasWorked(entry) && !isRefusal(entry)) continue;
     if (step > open && !triesOut && by !== 'lab') break;
+    const credited = by === 'lab' ? undefined : credits.get(entry)?.step;
+    if (credited !== undefined) {
+      steps[credited]?.sent.push(entry);
+      // What follows a command that is far ahead of its step is still about the open one.
+      previous = Math.min(credited, open + (credited === previous + 1 ? 1 : 0));
+      continue;
+    }
     const candidates = hasWorked(entry) ? [open, recent, recent + 1] : [open];
     const fitting = candidates.find((i) => ids[i] && STEP_CHECKS[ids[i]].commands.test(line));
     previous = by === 'lab' ? open : (fitting ?? (triesOut ? recent : open));
@@ -75,16 +94,35 @@ export function byStep(entries: readonly ConsoleEntry[], ids: readonly StepId[])
   return steps;
 }
 
+/** The commands that a step shows as having worked. Only its tick proves one right that was followed by a warning. */
+export const solutionOf = ({ sent, credits }: StepWork, isDone: boolean): ConsoleEntry[] =>
+  sent.filter((entry) => {
+    const outcome = credits.get(entry)?.outcome;
+    return outcome ? outcome === 'stands' && isDone : hasWorked(entry) || isRefusal(entry);
+  });
+
 export const wasHelped = ({ sent }: StepWork): boolean => sent.some(({ by }) => by === 'lab');
 
 /** Says where a reply is that is too long for its step. */
 type Refer = (entry: ConsoleEntry) => Text;
 
 export function stepParts(step: StepWork, number: number, isDone: boolean, refer: Refer): SectionPart[] {
-  const { id, sent, checks } = step;
+  const { id, sent, credits, checks } = step;
   const { purpose, shows } = STEP_CHECKS[id];
   const title = text('Step {0}. {1}', number, LESSONS[id].title);
-  const worked = sent.filter((entry) => hasWorked(entry) || isRefusal(entry));
+  const worked = solutionOf(step, isDone);
+  const linesOf = (entry: ConsoleEntry): Cell[] => {
+    const outcome = credits.get(entry)?.outcome;
+    return [
+      ...entryLines(entry, refer),
+      ...(outcome === 'stands' && isDone
+        ? [remark(text('This command stayed in force, and later ones completed it.'))]
+        : []),
+      ...(outcome === 'discarded'
+        ? [remark(text('{0} became a replica afterwards, which replaced its data.', entry.node))]
+        : []),
+    ];
+  };
   const mistakes = sent.filter((entry) => !worked.includes(entry));
   const isUnrecorded = isDone && worked.every(({ line }) => LOOKS.test(line));
   return [
@@ -94,7 +132,7 @@ export function stepParts(step: StepWork, number: number, isDone: boolean, refer
     },
     note(purpose),
     ...(isUnrecorded ? [note(text('No command was recorded for this step.'))] : []),
-    { kind: 'lines', lines: worked.flatMap((entry) => entryLines(entry, refer)) },
+    { kind: 'lines', lines: worked.flatMap(linesOf) },
     note(isDone ? text('Check passed: {0}', shows) : text('This step is not done.')),
     {
       kind: 'lines',
@@ -106,7 +144,7 @@ export function stepParts(step: StepWork, number: number, isDone: boolean, refer
     {
       kind: 'folded',
       summary: text('Attempts that did not work: {0}', mistakes.length),
-      parts: [{ kind: 'lines', lines: mistakes.flatMap((entry) => entryLines(entry, refer)) }],
+      parts: [{ kind: 'lines', lines: mistakes.flatMap(linesOf) }],
     },
   ];
 }

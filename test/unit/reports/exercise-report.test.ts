@@ -24,7 +24,7 @@ function entry(line: string, change: Partial<ConsoleEntry> = {}): ConsoleEntry {
 }
 
 const linesOf = (...entries: ConsoleEntry[]): string[] =>
-  byStep(entries, STEPS.replication).flatMap(({ sent }) => sent.map(({ line }) => line));
+  byStep(entries, STEPS.replication, []).flatMap(({ sent }) => sent.map(({ line }) => line));
 
 const RUNNING = topology('replication', [observed(0, master())]);
 const STOPPED = topology('replication', [observed(0, { kind: 'notRunning', since: 1 })]);

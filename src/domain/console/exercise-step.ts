@@ -1,4 +1,5 @@
 import { capabilities } from '../model/capabilities';
+import { hasOwnKey } from '../model/exercise/copied-keys';
 import {
   CLUSTER_MASTERS,
   knows,
@@ -72,8 +73,10 @@ const followFirst: Stage = (snapshot) => {
 
 const write: Stage = (snapshot) =>
   mastersOf(snapshot)
-    .filter((node) => keysOf(node) === 0)
-    .map((node) => send(node, 'SET', 'greeting', 'hello'));
+    .filter((node) => !hasOwnKey(node, snapshot))
+    .map((node) =>
+      send(node, 'SET', keysOf(node) === 0 ? 'greeting' : `greeting:${keysOf(node) + 1}`, 'hello'),
+    );
 
 const writeNewKey: Stage = (snapshot) =>
   mastersOf(snapshot)

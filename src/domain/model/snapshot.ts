@@ -326,6 +326,15 @@ export interface ExerciseProgress {
   readonly done: number;
   /** How many keys the new master had when this process first saw it. Not stored. */
   readonly keysAtFailover?: number;
+  /** By node id, in the replication exercise. Not stored. */
+  readonly copiedKeys?: Readonly<Record<string, CopiedKeys>>;
+}
+
+/** The keys that a node had as a replica, or when this process first saw it promoted. */
+export interface CopiedKeys {
+  readonly count: number;
+  /** The id of its {@link FormerHistory} at that time. */
+  readonly history: string | undefined;
 }
 
 /** Why servers that were found together may be only a part of their topology. */

@@ -3,6 +3,7 @@ import type { Shape } from '../spec';
 import { type Text, text } from '../text';
 import { keysOf, sentinelsMaster } from '../topology';
 import { allHaveMet, slotsAreShared, threePairs } from './cluster-goals';
+import { copiedKeysIn, mastersHaveOwnKeys } from './copied-keys';
 import { allReplicate, keysAreCopied, mastersHaveKeys, oneReplica } from './replication-goals';
 import {
   allMonitor,
@@ -18,7 +19,7 @@ import { allRespond, type Check, inTurn, type Shortcoming } from './shortcoming'
 const GOALS = {
   firstReplica: oneReplica,
   secondReplica: allReplicate,
-  write: inTurn(allReplicate, mastersHaveKeys, keysAreCopied),
+  write: inTurn(allReplicate, mastersHaveKeys, mastersHaveOwnKeys, keysAreCopied),
   replicas: allReplicate,
   monitor: inTurn(allReplicate, masterIsMonitored),
   timeouts: timeoutsAreShort,
@@ -80,6 +81,7 @@ export function advance(progress: ExerciseProgress, snapshot: TopologySnapshot):
   const [step, next] = snapshot.state === 'complete' ? STEPS[progress.shape].slice(progress.done) : [];
   if (step && next && isReached(step, snapshot))
     return advance({ ...progress, done: progress.done + 1 }, snapshot);
+  if (step && progress.shape === 'replication') return { ...progress, copiedKeys: copiedKeysIn(snapshot) };
   const master = (step === 'rejoin' || step === 'writeAgain') && sentinelsMaster(snapshot);
   // The count also follows deletions, or the next key would not count as new.
   return master && keysOf(master) < (progress.keysAtFailover ?? Number.POSITIVE_INFINITY)

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
 import { tooFewMasters } from '../../src/domain/diagnosis/findings/outlook/failover-readiness';
 import type { PageSnapshot } from '../../src/protocol';
+import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';
 import { pages } from './open-page';
 import { cluster } from './snapshots/cluster';
@@ -58,6 +59,28 @@ test('nodes that are yet to be connected have no broken link between them', asyn
   });
   await page.locator('.exercise').waitFor();
   expect(await page.locator('.flow:visible').count()).toBe(0);
+  await close();
+});
+
+test('a node that replicates itself gets one warning', async () => {
+  const { page, show, send, close } = await open();
+  const answers = [replica(0, 'down'), replica(0, 'down'), master()];
+  const muddled: PageSnapshot = {
+    ...topology(
+      'replication',
+      answers.map((answer, i) => observed(i, answer)),
+    ),
+    spec: undefined,
+    exercise: { shape: 'replication', done: 0 },
+  };
+  const findings = evaluateNow({ ...muddled, spec: undefined }, NOW);
+  expect(findings.map(({ rule }) => rule)).toContain('link-to-itself');
+  await show(muddled);
+  await send({ kind: 'findings', findings });
+  await page.screenshot({ path: 'test-results/page/exercise-itself.png' });
+  expect(await page.locator('.exercise .mistake').allTextContents()).toEqual([
+    expect.stringContaining('n0 is set to replicate itself'),
+  ]);
   await close();
 });
 

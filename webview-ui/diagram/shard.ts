@@ -1,4 +1,4 @@
-import { chainDepths } from '../../src/domain/model/health/replica-chains';
+import { chainDepths, isAstray } from '../../src/domain/model/health/replica-chains';
 import type { NodeSnapshot } from '../../src/domain/model/snapshot';
 import { leaderOf, observedRole, type Shard } from '../../src/domain/model/topology';
 import { el, type VNode } from '../rendering/elements';
@@ -17,7 +17,9 @@ export function shardRows(shards: readonly Shard[], scene: Scene, order?: readon
   // A master that has just failed keeps its place.
   const isHead = (node: NodeSnapshot): boolean =>
     leaders.includes(node) || (node === rows[0] && !observedRole(node));
-  const indents = new Map(rows.map((node) => [node, isHead(node) ? 0 : (depths.get(node) ?? 0) + 1]));
+  const indentOf = (node: NodeSnapshot): number =>
+    (depths.get(node) ?? 0) + (isAstray(node, scene.snapshot) ? 0 : 1);
+  const indents = new Map(rows.map((node) => [node, isHead(node) ? 0 : indentOf(node)]));
   return el(
     'div',
     { key: 'branch', class: 'branch', css: { '--cards': `${rows.length}` } },

@@ -77,8 +77,10 @@ function conclusion(scene: Scene): Child[] {
   return [el('p', { key: 'finished' }, words), ...problems];
 }
 
-const openFindings = ({ findings, act }: Scene): VNode[] =>
+/** @param explained the ids of nodes whose mistake the step has explained already */
+const openFindings = ({ findings, act }: Scene, explained: readonly string[] = []): VNode[] =>
   seriousIn(findings)
+    .filter(({ nodes }) => nodes.length === 0 || !nodes.every((id) => explained.includes(id)))
     .slice(0, 2)
     .map(({ id, severity, what, why }) =>
       el(
@@ -156,7 +158,10 @@ function instructions(scene: Scene, step: StepId): Child[] {
     // The last step is about verifying, and a write already ticks it.
     step === STEPS[snapshot.shape].at(-1) && el('p', { key: 'verify' }, localize(verify)),
     ...feedback(scene, step),
-    ...openFindings(scene),
+    ...openFindings(
+      scene,
+      shortcomings(step, snapshot).flatMap(({ nodes = [] }) => nodes),
+    ),
     el(
       'div',
       { key: 'help', class: 'strip' },

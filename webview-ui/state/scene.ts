@@ -10,6 +10,7 @@ import { isBeingWired } from '../../src/domain/model/exercise/progress';
 import { explainNode } from '../../src/domain/model/health/explained';
 import { nodeHealth } from '../../src/domain/model/health/node-health';
 import type { Outage } from '../../src/domain/model/health/outage';
+import { drawnStructure } from '../../src/domain/model/health/replica-chains';
 import {
   awaitsMaster,
   isAlarm,
@@ -23,13 +24,7 @@ import type { Finding } from '../../src/domain/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import { isReadOnly } from '../../src/domain/model/sources';
 import { type Text, text } from '../../src/domain/model/text';
-import {
-  leaderOf,
-  membersOf,
-  type Shard,
-  type TopologyStructure,
-  topologyStructure,
-} from '../../src/domain/model/topology';
+import { leaderOf, membersOf, type Shard, type TopologyStructure } from '../../src/domain/model/topology';
 import type {
   CallResult,
   CancelDrillCall,
@@ -159,7 +154,7 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
 
 /** While a learner connects a cluster, only a node that says so is the replica of another. */
 function structureOf(snapshot: TopologySnapshot): TopologyStructure {
-  const structure = topologyStructure(snapshot);
+  const structure = drawnStructure(snapshot);
   const isUnpaired = snapshot.exercise && (snapshot.state === 'creating' || isBeingWired(snapshot));
   if (snapshot.shape !== 'cluster' || !isUnpaired) return structure;
   const shards = structure.shards.flatMap((shard): Shard[] => [

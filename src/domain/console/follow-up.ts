@@ -85,8 +85,13 @@ function unreached(
   const wrong = wrongAddress(topology, node, host, port);
   const there = nodeAt(topology, host, port);
   const silence = there && !observedRole(there) ? text('{0} is not responding', there.name) : undefined;
+  const isUnlinked = there && observedRole(there) === 'replica' && !rootMaster(there, topology);
+  const deadEnd = isUnlinked ? text('{0} is a replica that has no master', there.name) : undefined;
   const why: Text =
-    wrong?.why ?? silence ?? text('the cause is not known yet; the suggested command gives more details');
+    wrong?.why ??
+    silence ??
+    deadEnd ??
+    text('the cause is not known yet; the suggested command gives more details');
   return {
     note: warning(
       text('Despite the OK, {0} has not connected to {1}: {2}.', node.name, `${host}:${port}`, why),
@@ -168,6 +173,19 @@ const link: FollowUp = (now) => {
       note: info(text('{0} has begun to copy the data of {1}.', node.name, name)),
       patienceMs: USUAL_MS,
     };
+  if (master && masterOf(master, topology) === master)
+    return settled(
+      warning(
+        text(
+          'Despite the OK, {0} has not connected to {1}: {2}.',
+          node.name,
+          `${masterHost}:${masterPort}`,
+          text('{0} is configured to replicate itself ({1})', master.name, `${masterHost}:${masterPort}`),
+        ),
+        master,
+        undo,
+      ),
+    );
   if (facts.link !== 'up')
     return unreached(now, masterHost, masterPort, { correct, inspect: 'INFO replication' });
   if (master && observedRole(master) === 'replica') {

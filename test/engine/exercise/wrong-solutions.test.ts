@@ -113,7 +113,9 @@ test('replication: wrong addresses, a loop, a chain, a key on a replica, and an 
     await me.type(1, `REPLICAOF ${wrong}`);
     await me.isTold(
       'firstReplica',
-      `#1 is set to replicate ${wrong.replace(' ', ':')}, but there is no master`,
+      wrong === me.address(1)
+        ? '#1 is set to replicate itself'
+        : `#1 is set to replicate ${wrong.replace(' ', ':')}, but there is no master`,
     );
   }
   await me.type(0, `REPLICAOF ${me.address(1)}`);

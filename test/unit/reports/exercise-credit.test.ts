@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { byStep, solutionOf } from '../../../src/app/reports/exercise-steps';
 import { type ConsoleEntry, warning } from '../../../src/domain/console/entry';
@@ -88,4 +89,61 @@ test('a command with a warning is part of the solution if that was built on it',
   expect(
     solution('sentinel', `1 n3 ${monitor}!`, `1 n4 ${monitor}!`, '1 n4 sentinel remove mymaster')[1],
   ).toEqual([`n3 ${monitor}`, 'n4 sentinel remove mymaster']);
+});
+
+/** Three servers. A node that follows a master has its keys. */
+class Servers {
+  readonly #sources = new Map<number, number>();
+  readonly #wrote = new Set<number>();
+
+  /** @returns whether the console would be content */
+  run(node: number, line: string): boolean {
+    const port = /^replicaof \S+ (\d+)$/.exec(line)?.[1];
+    if (line.startsWith('set')) this.#wrote.add(node);
+    else if (port) this.#sources.set(node, Number(port) - 6379);
+    else this.#sources.delete(node);
+    for (const one of this.#linked) this.#wrote.delete(one);
+    return !port || this.#linked.includes(node);
+  }
+
+  isMaster = (node: number): boolean => node < 3 && !this.#sources.has(node);
+
+  get #linked(): number[] {
+    return [...this.#sources].filter(([, source]) => this.isMaster(source)).map(([node]) => node);
+  }
+
+  /** The number of steps in whose state they are. */
+  get done(): number {
+    return this.#linked.length + (this.#linked.length === 2 && this.#wrote.size > 0 ? 1 : 0);
+  }
+}
+
+test('the solution of any attempt at replication solves a fresh exercise', () => {
+  // Number 7 is no node.
+  const follow = (node: number): string => `replicaof 10.0.0.${node + 2} ${6379 + node}`;
+  const command = fc.tuple(
+    fc.nat(2),
+    fc.constantFrom(...[0, 1, 2, 7].map(follow), 'replicaof no one', 'set a 1'),
+  );
+  fc.assert(
+    fc.property(fc.array(command, { maxLength: 12 }), fc.nat(2), (muddle, master) => {
+      const ending = [
+        [master, 'replicaof no one'] as const,
+        ...[1, 2].map((i) => [(master + i) % 3, follow(master)] as const),
+        [master, 'set b 1'] as const,
+      ];
+      const servers = new Servers();
+      const typed: string[] = [];
+      let done = 0;
+      for (const [node, line] of [...muddle, ...ending]) {
+        if (done === 3 || (line.startsWith('set') && !servers.isMaster(node))) continue;
+        typed.push(`${done} n${node} ${line}${servers.run(node, line) ? '' : '!'}`);
+        done = Math.max(done, servers.done);
+      }
+      const fresh = new Servers();
+      for (const line of solution('replication', ...typed).flat()) fresh.run(Number(line[1]), line.slice(3));
+      expect(fresh.done, typed.join('\n')).toBe(3);
+    }),
+    { numRuns: 1000 },
+  );
 });

@@ -1,30 +1,57 @@
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { keysOf, masterOf, observedRole, rightfulMaster } from '../topology';
+import { keysOf, masterOf, observedRole, rightfulMaster, rootMaster } from '../topology';
 import { linkedMaster, mastersOf, replicasOf } from './nodes';
 import { allRespond, type Check, inTurn, mistake, notYet, ofNodes, type Shortcoming } from './shortcoming';
+
+/** A node, the one that it replicates, and so on. */
+function upstreamOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot[] {
+  const chain: NodeSnapshot[] = [];
+  for (let at: NodeSnapshot | undefined = node; at && !chain.includes(at); at = masterOf(at, snapshot))
+    chain.push(at);
+  return chain;
+}
 
 function badLink(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] {
   const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
   if (facts?.role !== 'replica' || linkedMaster(node, snapshot)) return [];
   const source = masterOf(node, snapshot);
+  const affected = snapshot.nodes.filter((one) => upstreamOf(one, snapshot).includes(node));
+  if (source === node)
+    return mistake(
+      text(
+        '{0} is set to replicate itself. Run REPLICAOF NO ONE on it, or give it the address of another node.',
+        node.name,
+      ),
+      affected,
+    );
   const isOwnContainer = ['127.0.0.1', 'localhost'].includes(facts.masterHost) && facts.link === 'down';
-  if (!source || source === node || source.intended === 'sentinel' || isOwnContainer)
+  if (!source || source.intended === 'sentinel' || isOwnContainer)
     return mistake(
       text(
         '{0} is set to replicate {1}, but there is no master at that address. Use the address on the master’s card.',
         node.name,
         `${facts.masterHost}:${facts.masterPort}`,
       ),
+      affected,
     );
-  if (observedRole(source) === 'replica')
+  if (observedRole(source) === 'replica') {
+    // If no master is at the top, the mistake is further up. In a loop, its first node speaks for all.
+    const upstream = upstreamOf(node, snapshot);
+    if (
+      !rootMaster(node, snapshot) &&
+      !(affected.includes(source) && snapshot.nodes.find((one) => upstream.includes(one)) === node)
+    )
+      return [];
     return mistake(
       text(
         '{0} replicates {1}, which is itself a replica. Use the address on the master’s card.',
         node.name,
         source.name,
       ),
+      affected,
     );
+  }
   return notYet(text('{0} is connecting to {1}. Wait a few seconds.', node.name, source.name));
 }
 

@@ -38,7 +38,8 @@ export const allMonitor: Check = (snapshot) =>
     (names) => notYet(text('Tell {0} to monitor the master under the name {1}.', names, MASTER_NAME)),
   );
 
-function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: TopologySnapshot): Shortcoming[] {
+function wrongView(node: NodeSnapshot, view: SentinelView, snapshot: TopologySnapshot): Shortcoming[] {
+  const { name } = node;
   const { masterName, masterIp, masterPort, quorum } = view;
   const master = rightfulMaster(snapshot);
   if (masterName !== MASTER_NAME)
@@ -49,6 +50,7 @@ function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: Topolog
         masterName,
         MASTER_NAME,
       ),
+      [node],
     );
   if (master && !isAt(master, masterIp, masterPort))
     return mistake(
@@ -58,6 +60,7 @@ function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: Topolog
         nodeAt(snapshot, masterIp, masterPort)?.name ?? `${masterIp}:${masterPort}`,
         master.name,
       ),
+      [node],
     );
   if (quorum === SENTINEL_SETTINGS.quorum) return [];
   return mistake(
@@ -67,6 +70,7 @@ function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: Topolog
       quorum,
       MASTER_NAME,
     ),
+    [node],
   );
 }
 

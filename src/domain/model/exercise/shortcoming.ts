@@ -9,12 +9,16 @@ export interface Shortcoming {
   readonly what: Text;
   /** False if the learner or the servers merely have not got that far. */
   readonly isMistake: boolean;
+  /** The ids of the nodes whose findings would only repeat a mistake. */
+  readonly nodes?: readonly string[];
 }
 
 /** Empty if the servers are as they should be. */
 export type Check = (snapshot: TopologySnapshot) => readonly Shortcoming[];
 
-export const mistake = (what: Text): Shortcoming[] => [{ what, isMistake: true }];
+export const mistake = (what: Text, nodes: readonly NodeSnapshot[] = []): Shortcoming[] => [
+  { what, isMistake: true, nodes: nodes.map(({ id }) => id) },
+];
 
 export const notYet = (what: Text): Shortcoming[] => [{ what, isMistake: false }];
 

@@ -1,5 +1,13 @@
+import { isBeingWired } from '../exercise/progress';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { masterOf, observedRole, type Shard } from '../topology';
+import {
+  masterOf,
+  observedRole,
+  rootMaster,
+  type Shard,
+  type TopologyStructure,
+  topologyStructure,
+} from '../topology';
 
 /** A replica with the replicas that copy from it instead of from the master. */
 export interface ReplicaChain {
@@ -41,4 +49,36 @@ export function chainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeS
   };
   visit(replicaChains(shard, snapshot), 0);
   return depths;
+}
+
+/** Whether a mistake has left a replica without any master, as when it or its source replicates itself. */
+export function isAstray(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+  if (snapshot.shape === 'cluster' || observedRole(node) !== 'replica' || rootMaster(node, snapshot))
+    return false;
+  const top = snapshot.nodes.reduce((at) => masterOf(at, snapshot) ?? at, node);
+  // Outside an exercise, replies from the middle of a failover can look like a loop.
+  return masterOf(top, snapshot) === top || (isBeingWired(snapshot) && observedRole(top) !== undefined);
+}
+
+/** The key of the shard in which such replicas are drawn. */
+export const astrayKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
+
+/**
+ * The structure for the tree and the diagram. Replicas that a mistake has left without any master stand apart, instead of
+ * with the master of the shard that they were created for.
+ */
+export function drawnStructure(snapshot: TopologySnapshot): TopologyStructure {
+  const structure = topologyStructure(snapshot);
+  const astray = structure.shards.flatMap(({ master, replicas }) =>
+    master ? replicas.filter((node) => isAstray(node, snapshot)) : [],
+  );
+  if (astray.length === 0) return structure;
+  const shards = structure.shards.map((shard) => ({
+    ...shard,
+    replicas: shard.replicas.filter((node) => !astray.includes(node)),
+  }));
+  return {
+    ...structure,
+    shards: [...shards, { key: astrayKey(snapshot), master: undefined, replicas: astray }],
+  };
 }

@@ -16,7 +16,12 @@ import {
 import { explainNode } from '../../domain/model/health/explained';
 import { nodeHealth } from '../../domain/model/health/node-health';
 import { reportsMasterDown } from '../../domain/model/health/outage';
-import { type ReplicaChain, replicaChains } from '../../domain/model/health/replica-chains';
+import {
+  astrayKey,
+  drawnStructure,
+  type ReplicaChain,
+  replicaChains,
+} from '../../domain/model/health/replica-chains';
 import {
   awaitsMaster,
   shownNodeHealth,
@@ -41,7 +46,6 @@ import {
   ownSlots,
   requiresClientCertificates,
   type Shard,
-  topologyStructure,
   usesTls,
 } from '../../domain/model/topology';
 import { temporaryLabel, temporaryWarning } from '../../domain/topologies/temporary/temporary';
@@ -403,10 +407,13 @@ function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
     node.container ? node.container.state === 'running' : !isUnasked(node),
   );
   if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
-  const { shards, sentinels } = topologyStructure(topology);
+  const { shards, sentinels } = drawnStructure(topology);
   return [
     ...shards.flatMap((shard) =>
-      isUnknown(shard) || isStopped(topology) || (!shard.master && awaitsMaster(shard, topology))
+      isUnknown(shard) ||
+      isStopped(topology) ||
+      shard.key === astrayKey(topology) ||
+      (!shard.master && awaitsMaster(shard, topology))
         ? replicaRows(shard, topology)
         : shardRow(shard, topology),
     ),

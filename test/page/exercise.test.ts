@@ -70,7 +70,6 @@ test('a node that replicates itself gets one warning', async () => {
       'replication',
       answers.map((answer, i) => observed(i, answer)),
     ),
-    spec: undefined,
     exercise: { shape: 'replication', done: 0 },
   };
   const findings = evaluateNow({ ...muddled, spec: undefined }, NOW);

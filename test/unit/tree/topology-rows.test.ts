@@ -100,11 +100,12 @@ test.each<[string, NodeSnapshot[], string[]]>([
 
 test('in an exercise, replicas of each other do not look like healthy replicas of the master', () => {
   const nodes = [observed(0, master()), observed(1, replica(2)), observed(2, replica(1))];
-  const [head] = topologyRow({
+  const [head, ...apart] = topologyRow({
     ...topology('replication', nodes),
     exercise: { shape: 'replication', done: 1 },
   }).children;
-  expect(head?.children.map(({ view }) => view.level)).toEqual(['warning', 'warning']);
+  expect(head?.children).toEqual([]);
+  expect(apart.map(({ view }) => view.level)).toEqual(['warning', 'warning']);
 });
 
 test('the nodes of a topology are counted in words', () => {

@@ -133,6 +133,7 @@ test('evidence outlasts its state, a refusal is no mistake, and what was typed s
   await send([1, 2], `replicaof ${me.address(0)}`);
   await send([0], 'set <i> </pre><script>&amp;');
   await send([1], 'set a 1');
+  await reach(undefined);
   await send([0], 'del <i>');
   await send([2], 'replicaof no one');
   for (const action of ['kill', 'start'] as const) await press(action, 2);

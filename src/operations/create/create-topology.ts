@@ -227,7 +227,7 @@ async function createOnce(
     });
     if (!(error instanceof ServerEnded)) throw error;
     throw (
-      rejectedLine(error, spec.extraConfig) ??
+      rejectedLine(error, spec) ??
       onUntestedVersion(error, spec.image, await serverVersionOf(engine, spec.image, NEVER))
     );
   } finally {

@@ -59,8 +59,10 @@ test('texts below the entry points name no command, menu or view of the editor',
   const editorOnly =
     /\p{Lu}[\w ]*\w…|dashboard|context menu|in the tree|this window|See the log\b|More options|redisTopologyLab\.|(Start|Restart|Unpause) (All )?Node/u;
   const layers = ['domain', 'docker', 'redis', 'monitor', 'operations', 'app'].map((layer) => `src/${layer}`);
+  // The second text of inEditor() has no arguments, and only the editor shows it.
+  const editorWording = /(inEditor\(\s*text\(.*?\),)\s*text\(\s*'[^']*',?\s*\)/gs;
   const found = sourceFiles(...layers).flatMap((file) =>
-    templateCalls(readText(file)).flatMap(({ template = '' }) =>
+    templateCalls(readText(file).replace(editorWording, '$1')).flatMap(({ template = '' }) =>
       editorOnly.test(template) ? [`${file}: ${template}`] : [],
     ),
   );

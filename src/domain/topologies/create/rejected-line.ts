@@ -1,6 +1,7 @@
 /** Explains the user's own configuration lines that a server does not take. None of them holds a password (validate-spec.ts). */
 import { isModuleSetting, KNOWN_SETTINGS } from '../../model/config/known-settings';
 import { Failure } from '../../model/failure';
+import type { Spec } from '../../model/spec';
 import { type Text, text } from '../../model/text';
 import { closestWord } from '../../model/util/closest-word';
 import { BUS_PROTECTION } from './cluster-bus';
@@ -17,11 +18,14 @@ export function misspelling(line: string): Text | undefined {
 export class RejectedLine extends Failure {}
 
 /** @param exit has the last output of a server, which quotes the line that it stopped at */
-export function rejectedLine(exit: Failure, lines: readonly string[]): RejectedLine | undefined {
+export function rejectedLine(
+  exit: Failure,
+  { name, extraConfig }: Pick<Spec, 'name' | 'extraConfig'>,
+): RejectedLine | undefined {
   const said = squeezed(exit.why ?? '');
-  const line = lines.find((one) => said.includes(`>>> '${squeezed(one)}'`));
+  const line = extraConfig.find((one) => said.includes(`>>> '${squeezed(one)}'`));
   if (line === undefined) return undefined;
-  return new RejectedLine(text('The server rejects the configuration line “{0}”', line), {
+  return new RejectedLine(text('A server of {0} rejects the configuration line “{1}”', name, line), {
     why: exit.why,
     next: misspelling(line) ?? text('Correct or remove that line.'),
     remedies: ['retry', 'showLog'],

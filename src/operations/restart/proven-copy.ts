@@ -1,10 +1,13 @@
 import { readLogTail } from '../../docker/containers/logs';
 import { MAX_LOG_LINES } from '../../domain/model/logs/parse-log';
+import type { OperationContext } from '../../domain/model/operation-context';
 import { serverFacts } from '../../domain/model/parse/info';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { containerOf } from '../../domain/model/topology';
+import { writesRunBy } from '../../domain/topologies/copies/running-copy';
 import { hasReached, positionIn } from '../../domain/topologies/take-down/master-data';
 import type { NodeControl } from '../../monitor/roles';
+import { type Comparison, compareReplica } from '../keys/compare-replica';
 import { type Info, readInfo } from '../nodes/node-state';
 import { rest } from '../nodes/wait';
 import { reportedValues } from '../servers/node-config';
@@ -17,20 +20,54 @@ const programOf = (node: NodeSnapshot, info: Info): string => {
   return `${containerOf(node).image} ${product} ${version}`;
 };
 
-/**
- * Whether a replica needs no comparison: nothing in it stems from its own files or from clients, the same program has
- * written and read its snapshot, and has verified the checksum. The caller checks that it has rejected no command.
- * @throws Failure, Cancelled, and connection errors
- */
-export async function isProvenCopy(
+/** Compares restarted replicas with their masters, unless it is proven that they are the same. */
+export class CopyChecks {
+  /** By the id of a replica: the writes that its master had run before it restarted. */
+  readonly #writesBefore = new Map<string, string | undefined>();
+  /** Each is a program that has loaded the result of some writes, and was then found to have the same data. */
+  readonly #comparedLoads = new Set<string>();
+
+  constructor(
+    private readonly monitor: NodeControl,
+    private readonly operation: OperationContext,
+  ) {}
+
+  /** @throws Failure, and connection errors */
+  async beforeRestart(master: NodeSnapshot, replica: NodeSnapshot): Promise<void> {
+    this.#writesBefore.set(replica.id, writesRunBy(await readInfo(this.monitor, master, 'all')));
+  }
+
+  /**
+   * A replica that has only what it loaded from its master is proven if it runs the master's program, or if its program has
+   * loaded this very data correctly before. The caller checks that it has rejected no command.
+   * @throws Failure, Cancelled, and connection errors
+   */
+  async compare(master: NodeSnapshot, replica: NodeSnapshot): Promise<Comparison> {
+    const { monitor, operation } = this;
+    const goal = await readInfo(monitor, master, 'all');
+    const program = programOf(replica, await readInfo(monitor, replica, 'server'));
+    const isLoaded = await hasOnlyLoadedData(monitor, master, replica, goal, operation.signal);
+    if (isLoaded && program === programOf(master, goal)) return { kind: 'same' };
+    const writes = writesRunBy(goal);
+    const isUnchanged = isLoaded && writes !== undefined && writes === this.#writesBefore.get(replica.id);
+    const load = `${program} ${writes}`;
+    if (isUnchanged && this.#comparedLoads.has(load)) return { kind: 'same' };
+    const comparison = await compareReplica(monitor, master, replica, operation);
+    if (isUnchanged && comparison.kind === 'same') this.#comparedLoads.add(load);
+    return comparison;
+  }
+}
+
+/** Whether nothing in a replica stems from its own files or from clients, and it has verified the snapshot's checksum. */
+async function hasOnlyLoadedData(
   monitor: NodeControl,
   master: NodeSnapshot,
   replica: NodeSnapshot,
+  goal: Info,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const goal = await readInfo(monitor, master, 'all');
   let own = await readInfo(monitor, replica, 'all');
-  if (programOf(master, goal) !== programOf(replica, own) || own.get('slave_read_only') !== '1') return false;
+  if (own.get('slave_read_only') !== '1') return false;
   for (const { id } of [master, replica]) {
     const { rdbchecksum } = await reportedValues(await monitor.connectionTo(id), ['rdbchecksum']);
     if (rdbchecksum !== 'yes') return false;

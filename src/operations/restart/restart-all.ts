@@ -3,16 +3,15 @@ import { LockLost, NEVER, type OperationContext } from '../../domain/model/opera
 import { afterChanges } from '../../domain/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { nameList, type Text, text } from '../../domain/model/text';
-import { topologyStructure } from '../../domain/model/topology';
+import { masterOf, topologyStructure } from '../../domain/model/topology';
 import { type NodeChange, nextStep } from '../../domain/topologies/restart/restart-plan';
 import type { Provisioner } from '../../monitor/roles';
 import { releaseAfterFailure, releaseHolds } from '../holds/release-holds';
-import { compareReplica } from '../keys/compare-replica';
 import { nodeHandles } from '../nodes/node-handle';
 import { removeUnkeptSnapshots } from '../snapshots/sync-snapshot';
 import { handOver } from './hand-over';
 import { predecessorOf } from './predecessor';
-import { isProvenCopy } from './proven-copy';
+import { CopyChecks } from './proven-copy';
 import { countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './rejected-commands';
 import { restartNode } from './restart-node';
 import { settledTopology } from './settled-topology';
@@ -38,6 +37,7 @@ interface Run {
   readonly uncompared: Set<string>;
   /** Ids of the replicas that differed, and have copied their master anew. */
   readonly recopied: Set<string>;
+  readonly copies: CopyChecks;
   readonly notes: Text[];
 }
 
@@ -64,6 +64,7 @@ export async function restartAll(
     pending,
     uncompared,
     recopied: new Set(),
+    copies: new CopyChecks(monitor, operation),
     notes: [],
   };
   const demoted = new Set<string>();
@@ -91,6 +92,8 @@ export async function restartAll(
         demoted.add(id);
       } else {
         operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
+        const master = masterOf(step.node, topology);
+        if (master) await run.copies.beforeRestart(master, step.node);
         run.notes.push(...(await restartNode(monitor, topology, step.node, change, operation, { pending })));
         pending.delete(id);
         restarted.push(name);
@@ -148,14 +151,13 @@ async function vetReplicas(run: Run, topology: TopologySnapshot): Promise<boolea
 }
 
 async function flawOf(
-  { monitor, operation, uncompared, notes }: Run,
+  { monitor, copies, uncompared, notes }: Run,
   topology: TopologySnapshot,
   master: NodeSnapshot,
   replica: NodeSnapshot,
 ): Promise<ReplicaDiffers | undefined> {
   const isNew = uncompared.delete(replica.id);
-  const isInDoubt = isNew && !(await isProvenCopy(monitor, master, replica, operation.signal));
-  const comparison = isInDoubt ? await compareReplica(monitor, master, replica, operation) : undefined;
+  const comparison = isNew ? await copies.compare(master, replica) : undefined;
   const why =
     isNew || (await countRejected(monitor, replica)) > 0 ? await lastRejected(monitor, replica) : undefined;
   if (why !== undefined) return new ReplicaRejects(rejecting(replica, master), { why });

@@ -24,3 +24,25 @@ testRows<[what: string, isCompared: boolean, Partial<Spec>]>([
   },
   120_000,
 );
+
+testRows<[what: string, compared: number]>([
+  ['unchanged', 1],
+  ['written to', 2],
+])(
+  'of two replicas with a new image whose master is %s, %s are compared',
+  async (what, compared) => {
+    await fixture.begin('replication', 'redis:7.0', { replicas: 2, persistence: 'aof' });
+    const expectKept = await fixture.fill(3);
+    const master = fixture.master(fixture.id);
+    const writes: Promise<unknown>[] = [];
+    const operation = work((step) => {
+      if (what === 'written to' && /^Restarting .*\(2 of/.test(step))
+        writes.push(fixture.run(master, 'SET', 'late', '1'), fixture.run(master, 'DEL', 'late'));
+    });
+    await fixture.apply(only({ image: 'redis:8.0' }), operation);
+    await Promise.all(writes);
+    expect(operation.steps.filter((step) => /^Comparing .*keys: 0/.test(step))).toHaveLength(compared);
+    await expectKept();
+  },
+  120_000,
+);

@@ -85,7 +85,9 @@ export function withLoaded(copy: Copy, info: Info, { reaches, endsAt }: Bounds):
 const WRITES_NOTHING = new Set(
   `acl auth bgrewriteaof bgsave client cluster command config dbsize dump eval eval_ro exec exists get getrange hello hget hgetall
   ft._list info keys lastsave latency lrange memory mget module multi pexpiretime ping psync pttl publish readonly replconf replicaof role save
-  scan select slaveof slowlog smembers strlen subscribe ttl type wait zrange`.split(/\s+/),
+  scan select slaveof slowlog smembers strlen subscribe ttl type wait zrange hscan sscan xrange xinfo xpending hpexpiretime time`.split(
+    /\s+/,
+  ),
 );
 
 const commandsRun = (info: Info): string[] =>
@@ -98,6 +100,18 @@ const commandsRun = (info: Info): string[] =>
 /** Whether no client and no master has sent a write since the server started. */
 export const hasRunNoWrite = (info: Info): boolean =>
   countsFromStart(info) && commandsRun(info).every((name) => WRITES_NOTHING.has(name));
+
+/**
+ * The same for two replies of a server only if it has run no write in between. Unlike its count of changes, this outlasts a save.
+ * Undefined if the counts were reset, or if a module may write by itself.
+ */
+export function writesRunBy(info: Info): string | undefined {
+  if (!countsFromStart(info) || hasUnknownModule(info)) return undefined;
+  const writes = [...info].filter((entry) =>
+    commandsRun(new Map([entry])).some((name) => !WRITES_NOTHING.has(name)),
+  );
+  return [info.get('run_id'), info.get('master_replid'), ...writes.sort()].join();
+}
 
 /** Whether a server has applied no write since it started. Saving and flushing reset its count of changes. */
 export function isUnchanged(info: Info): boolean {

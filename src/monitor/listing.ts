@@ -3,6 +3,7 @@ import { listAllContainers, listTopologyContainers } from '../docker/containers/
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { LABEL } from '../docker/labels';
+import { isWorkLease } from '../docker/leases/work-lease';
 import { listTopologyNetworks } from '../docker/networks/networks';
 import { markStranded } from '../docker/networks/shared-network';
 import { appliedRecordsIn } from '../docker/records/applied-records';
@@ -259,8 +260,13 @@ export class Listing {
     const temporary = await this.#readTemporary(engine, listed, listVolumes);
     // Leases are read before marks. A creation writes its mark and then releases its lease,
     // so in the other order we could miss both, and take a finished creation for a killed one.
-    if (await this.#work.update(engine, this.#marks.unfinished(listed), this.#restores))
+    const changes = [...this.#applied].flatMap(([topology, { unfinished }]) =>
+      unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
+    );
+    if (await this.#work.update(engine, [...this.#marks.unfinished(listed), ...changes], this.#restores))
       this.#marks.retryMissing();
+    // Likewise, a change may have finished since its record was read.
+    if (changes.some(({ creator }) => this.#work.hasEnded(creator))) await this.#readVolumes(engine);
     await this.#marks.read(engine, listed);
     await readExercises(listVolumes, store, listed);
     const gaps = await this.#remains.findGaps(engine, listed);
@@ -284,6 +290,7 @@ export class Listing {
       remains: this.#remains.withoutContainers(listed, gaps),
       gaps,
       applied: this.#applied,
+      isAtWork: (creator) => isWorkLease(creator) && !this.#work.hasEnded(creator),
       temporary,
     });
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];

@@ -41,6 +41,8 @@ interface ListingContext {
   readonly gaps?: ReadonlyMap<string, Gaps>;
   /** The specs of topologies that were changed since their creation, by id. */
   readonly applied?: ReadonlyMap<string, AppliedRecord>;
+  /** Whether the holder of a lease has not been seen to end. */
+  readonly isAtWork?: (creator: string | undefined) => boolean;
   /** The topologies that belong to runs, by id. */
   readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryState }>;
 }
@@ -117,6 +119,7 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
     file: family.find(({ labels }) => labels.file)?.labels.file,
     spec: spec && record ? recordedSpec(spec, names, record) : spec,
     ...(record?.unfinished && { unfinishedChange: record.unfinished }),
+    ...(context.isAtWork?.(record?.unfinished?.creator) && { isBeingChanged: true }),
     state,
     nodes: members.map((row) => nodeOf(id, row, previous, context.now)),
     ...(missing && { missing }),

@@ -13,12 +13,14 @@ import { isRecord, parseJson } from '../domain/model/util/json';
 /** How often leases are read while waiting for a renewal, ms. */
 const POLL_MS = 200;
 
-/** Knows by their leases whether unfinished creations, additions and restores are still running. */
+type Work = Pick<NodeLabels, 'topology' | 'creator'>;
+
+/** Knows by their leases whether unfinished creations, additions, changes and restores are still running. */
 export class WorkInProgress {
   readonly #log: Log;
   readonly #leases = new LeaseWatch();
   #reading: Promise<unknown> = Promise.resolve();
-  #nodes: readonly NodeLabels[] = [];
+  #nodes: readonly Work[] = [];
   #restores: readonly RestoreRecord[] = [];
 
   constructor(log: Log) {
@@ -27,15 +29,11 @@ export class WorkInProgress {
 
   /**
    * Takes note of what is unfinished, and reads the leases if there is any.
-   * @param nodes the labels of the nodes that are not known to be complete
+   * @param nodes the labels of the nodes that are not known to be complete, and the records of changes
    * @returns whether work on some of these nodes has ended since the last call
    * @throws Failure
    */
-  async update(
-    engine: Engine,
-    nodes: readonly NodeLabels[],
-    restores: readonly RestoreRecord[],
-  ): Promise<boolean> {
+  async update(engine: Engine, nodes: readonly Work[], restores: readonly RestoreRecord[]): Promise<boolean> {
     if (restores.length > 0 || nodes.some(({ creator }) => isWorkLease(creator))) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
       await this.#read(engine).catch((error: unknown) => {

@@ -1,3 +1,4 @@
+import { beginWork } from '../../docker/leases/work-lease';
 import { Failure } from '../../domain/model/failure';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import type { OperationContext } from '../../domain/model/operation-context';
@@ -126,7 +127,11 @@ export async function applyChange(
       programs = found;
       own.onPrograms?.(found);
     };
-    const options = { monitor, migrations, checked, budgetMs: app.blockBudgetMs() };
+    const work = await beginWork(await monitor.connect(), topology.id, monitor.log);
+    // A seed is a path on this machine, and is loaded only once.
+    const again = { ...request, fields: { ...request.fields, seed: undefined } };
+    const resumable = { creator: work.creator, request: again };
+    const options = { monitor, migrations, checked, resumable, budgetMs: app.blockBudgetMs() };
     const slotsMove = differences.some(({ field }) => field === 'masters');
     const result = await observingPrograms(
       app,
@@ -135,7 +140,7 @@ export async function applyChange(
       { ...own, onPrograms },
       () => runApply(options, plan, own),
       { slotsMove },
-    );
+    ).finally(() => work.release());
     await settlePorts(app, topology.id, own);
     const changed = !isOverridden || plan.steps.length > 0;
     return { ...result, changed, differences, summary, programs, remarks: [...unapplied, ...result.remarks] };

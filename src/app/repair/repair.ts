@@ -12,8 +12,10 @@ import {
 } from '../../domain/diagnosis/repair/rounds';
 import { type StrategyChoice, StrategyNeeded } from '../../domain/diagnosis/repair/strategy';
 import { existing, Failure, withCause } from '../../domain/model/failure';
+import { LossRefused } from '../../domain/model/loss';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import { withoutClaim } from '../../domain/model/partly-done';
+import type { Repair } from '../../domain/model/rules/remedy';
 import { repairedText } from '../../domain/model/rules/repair-text';
 import { currentFinding, type Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
@@ -26,6 +28,7 @@ import { prepareRepair, runRepair } from '../../operations/repair/run-repair';
 import type { Application } from '../application';
 import { nextStartOf } from '../compose/next-start';
 import { recordRepair } from '../compose/running-servers';
+import { proposeApply } from '../proposals/apply';
 import { runOperation } from '../run-operation';
 import {
   choiceRemarks,
@@ -394,7 +397,30 @@ const mayReplace = (
   agreed: readonly RepairPlan[],
 ): boolean => isCoveredBy(plan, earlier) || newRisk(plan, agreed) === undefined;
 
-function carryOut(
+/** Applies an interrupted change again, with all checks of `apply`. @returns remarks */
+async function finishChange(
+  { app, before }: RepairRun,
+  repair: Extract<Repair, { kind: 'finishChange' }>,
+  operation: OperationContext,
+): Promise<readonly Text[]> {
+  await app.monitor.relist();
+  const planned = await prepareRepair(app, before.id, repair);
+  if (planned.kind === 'cannot') throw new Failure(planned.why);
+  const proposal = await proposeApply(
+    app,
+    existing(app.monitor.store.get(before.id)),
+    repair.request,
+    operation,
+  );
+  // The plan of the repair has shown no loss, so none was accepted.
+  const applied = await proposal.run({ ...operation, acceptLoss: false }).catch((error: unknown) => {
+    if (!(error instanceof LossRefused)) throw error;
+    throw new Failure(error.what, { next: text('To go ahead, apply the change again.'), cause: error });
+  });
+  return applied.remarks;
+}
+
+async function carryOut(
   run: RepairRun,
   applied: readonly FindingPlan[],
   plan: RepairPlan,
@@ -411,6 +437,8 @@ function carryOut(
     doing: text('Repairing {0}', before.name),
     entry: { nodes: [...new Set(findings.flatMap(({ nodes }) => nodes))], gathers: [], ended },
   };
+  // A change takes the lock itself.
+  const changed = plan.repair.kind === 'finishChange' && (await finishChange(run, plan.repair, operation));
   return runOperation(app, before, shown, operation, async (own) => {
     const examined = applied[0]?.examined ?? before;
     const isAdvice = run.goesOn && findings.every(({ severity }) => severity === 'info');
@@ -422,7 +450,7 @@ function carryOut(
         isAdvice ? 'advice' : 'repair',
         app.log,
       );
-    const remarks = await runRepair({ ...app, decide }, before.id, plan, own);
+    const remarks = changed || (await runRepair({ ...app, decide }, before.id, plan, own));
     run.remarks.push(...remarks);
     run.applied.push(...applied);
     return resultOf(applied, await checkRepair(app, before, findings, sequel, own), remarks);

@@ -72,4 +72,6 @@ const isUnfinished = (value: unknown): value is UnfinishedChange =>
   [value.fields, value.directives, value.leaving].every(areWords) &&
   typeof value.restarting === 'boolean' &&
   typeof value.rebalance === 'boolean' &&
+  (value.creator === undefined || typeof value.creator === 'string') &&
+  (value.request === undefined || (isRecord(value.request) && isRecord(value.request.fields))) &&
   (value.image === undefined || (typeof value.image === 'string' && !imageProblem(value.image)));

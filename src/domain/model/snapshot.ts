@@ -394,6 +394,8 @@ export interface TopologySnapshot {
   readonly spec: Spec | undefined;
   /** Set while a change of its spec is being applied, and after that was interrupted. */
   readonly unfinishedChange?: UnfinishedChange | undefined;
+  /** Whether a process is still at work on that change. */
+  readonly isBeingChanged?: boolean;
   /** Set if its nodes were created for an exercise that has not been ended. */
   readonly exercise?: ExerciseProgress | undefined;
   readonly state: TopologyState;

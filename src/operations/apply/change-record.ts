@@ -2,6 +2,7 @@ import { listTopologyContainers } from '../../docker/containers/containers';
 import { LABEL } from '../../docker/labels';
 import { writeAppliedRecord } from '../../docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../docker/volumes/volumes';
+import { errorMessage } from '../../domain/model/failure';
 import type { UnfinishedChange } from '../../domain/model/observed/unfinished-change';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Spec } from '../../domain/model/spec';
@@ -49,6 +50,13 @@ export class ChangeRecord {
   /** For a change that has left no trace. */
   withdraw(): Promise<void> {
     return this.#write((spec) => spec, this.plan.topology.unfinishedChange);
+  }
+
+  /** Keeps a repair from going on with a change that has failed or was canceled. Never rejects. */
+  giveUp(): Promise<void> {
+    return this.note({ request: undefined }).catch((error: unknown) =>
+      this.monitor.log.warn(`recording the end of a change: ${errorMessage(error)}`),
+    );
   }
 
   finish(): Promise<void> {

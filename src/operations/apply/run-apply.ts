@@ -2,6 +2,7 @@ import { assertChecks } from '../../domain/model/checks';
 import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
 import { LossRefused, refuseLoss } from '../../domain/model/loss';
+import type { UnfinishedChange } from '../../domain/model/observed/unfinished-change';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { afterChanges } from '../../domain/model/partly-done';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
@@ -56,6 +57,8 @@ interface ApplyOptions {
   readonly budgetMs: number;
   /** Of the plan's restart, if it has one. */
   readonly checked: RestartCheck | undefined;
+  /** Kept in the record, for the case that this process dies. */
+  readonly resumable?: Pick<UnfinishedChange, 'creator' | 'request'>;
 }
 
 interface Run extends ApplyOptions {
@@ -81,7 +84,7 @@ export async function runApply(
   const record = new ChangeRecord(options.monitor, plan, operation);
   const run: Run = { ...options, plan, record, operation };
   const remarks: Text[] = [];
-  await record.note({});
+  await record.note({ creator: undefined, request: undefined, ...options.resumable });
   await record.removeLeftVolumes();
   for (const step of plan.steps) {
     try {
@@ -93,6 +96,7 @@ export async function runApply(
         error instanceof BackedOut ||
         (error instanceof LossRefused && step.kind === 'configure');
       if (isUndone && step === plan.steps[0]) await record.withdraw();
+      else await record.giveUp();
       const done = text(
         'Earlier steps of the change are done. Fix the cause, then apply the change again to continue.',
       );

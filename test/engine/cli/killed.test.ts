@@ -12,16 +12,21 @@ const { fixture, create } = topologiesPerTest();
 const running = async ({ name }: TopologySnapshot): Promise<string[]> =>
   (await docker('ps', '--filter', `name=${name}-`, '--format', '{{.Names}}')).split('\n');
 
-/** Kills a command while the replica that it adds waits for its data. */
-async function killWhileAdding(t: TopologySnapshot, ...args: readonly string[]): Promise<void> {
+/** Starts a command, and keeps the replica that it adds waiting for its data. @returns what ends the command */
+async function holdWhileAdding(
+  t: TopologySnapshot,
+  ...args: readonly string[]
+): Promise<(signal?: NodeJS.Signals) => Promise<void>> {
   const set = (...settings: readonly string[]) => fixture.run(headOf(t), 'CONFIG', 'SET', ...settings);
   await set('repl-diskless-sync', 'yes', 'repl-diskless-sync-max-replicas', '0');
   await set('repl-diskless-sync-delay', '100');
   const command = start(...args);
   await expect.poll(() => running(t), { timeout: 30_000 }).toHaveLength(t.nodes.length + 1);
-  command.child.kill('SIGKILL');
-  await command.ended;
-  await set('repl-diskless-sync-delay', '0');
+  return async (signal = 'SIGKILL') => {
+    command.child.kill(signal);
+    await command.ended;
+    await set('repl-diskless-sync-delay', '0');
+  };
 }
 
 /** The kinds of problems for which `status` fails. */
@@ -39,7 +44,8 @@ test.for([
   'status names an addition that was killed, and repair $strategy ends it',
   async ({ strategy, replicas }) => {
     const t = await create('replication', 'redis:8.0', { replicas: 1 });
-    await killWhileAdding(t, 'add', t.name, 'replica');
+    const kill = await holdWhileAdding(t, 'add', t.name, 'replica');
+    await kill();
     const added = (await running(t)).find((name) => !t.nodes.some((node) => node.name === name));
     expect(await problemsOf(t.name)).toEqual(['unfinished-addition']);
     expect((await cli('add', t.name, 'replica')).stderr).toContain(
@@ -53,12 +59,29 @@ test.for([
   },
 );
 
-test('status names a change that was killed, until it is applied again', async () => {
+test.for([
+  ['apply', '--replicas', '2'],
+  ['repair', '--yes'],
+] as const)(
+  'status names a change only once it was killed, and %s finishes it',
+  async ([command, ...options]) => {
+    const t = await create('replication', 'redis:8.0', { replicas: 1 });
+    const kill = await holdWhileAdding(t, 'apply', t.name, '--replicas', '2');
+    await succeed('status', t.name);
+    await kill();
+    expect(await problemsOf(t.name)).toContain('unfinished-change');
+    await succeed(command, t.name, ...options);
+    expect(String(await fixture.run(headOf(t), 'INFO'))).toContain('connected_slaves:2');
+    await succeed('status', t.name);
+  },
+);
+
+test('repair does not go on with a change that was canceled', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
-  await killWhileAdding(t, 'apply', t.name, '--replicas', '2');
-  expect(await problemsOf(t.name)).toContain('unfinished-change');
-  await succeed('apply', t.name, '--replicas', '2');
-  await succeed('status', t.name);
+  const end = await holdWhileAdding(t, 'apply', t.name, '--replicas', '2');
+  await end('SIGINT');
+  expect((await cli('repair', t.name, '--yes')).stdout).toContain('apply it again');
+  expect(await running(t)).toHaveLength(2);
 });
 
 test('status names a creation that was killed, and repair finishes it', async () => {

@@ -2,6 +2,7 @@ import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
 import { keysOf, observedRole } from '../../model/topology';
+import { deepEqual } from '../../model/util/deep-equal';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { mayBeAllThatIsLeft } from '../../topologies/scaling/plan-removal';
 import { setCommand } from '../../topologies/take-down/records';
@@ -66,6 +67,22 @@ export function planFinishCreation(repair: Repair, { name, state, nodes }: Topol
   return plan(repair, [
     { kind: 'finishCreation', what: text('Finishing {0}', name), node: nodeRef(first), shown: [] },
   ]);
+}
+
+export function planFinishChange(
+  repair: Extract<Repair, { kind: 'finishChange' }>,
+  { name, nodes: [first], unfinishedChange, isBeingChanged }: TopologySnapshot,
+): Planned {
+  if (!first || isBeingChanged || !deepEqual(unfinishedChange?.request, repair.request))
+    return noRepair(text('This problem no longer exists.'));
+  const shown = [`apply ${JSON.stringify(repair.request.fields)}`];
+  const step = {
+    kind: 'finishChange',
+    what: text('Changing {0}', name),
+    node: nodeRef(first),
+    shown,
+  } as const;
+  return plan(repair, [step], [text('Nodes may be restarted, added or removed, as the change requires.')]);
 }
 
 /** By default, an interrupted addition is undone, like one that fails, unless a new node may have the only copy of some data. */

@@ -16,6 +16,7 @@ import { protectData } from './discarded-data';
 import { planSeparateEpochs } from './epochs';
 import { fragmentRefusal } from './fragment-guard';
 import {
+  planFinishChange,
   planFinishCreation,
   planReleaseHolds,
   planSettleAddition,
@@ -126,6 +127,8 @@ function planByKind(
       return planReleaseHolds(repair, snapshot);
     case 'finishCreation':
       return planFinishCreation(repair, snapshot);
+    case 'finishChange':
+      return planFinishChange(repair, snapshot);
     case 'settleAddition':
       return planSettleAddition(repair, snapshot);
     case 'rebuild':

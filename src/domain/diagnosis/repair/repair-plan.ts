@@ -307,10 +307,11 @@ export interface SettleStep extends OnNode {
 
 /**
  * `rebuild` creates the missing parts of a topology, and starts all its nodes. `release` sets back what was changed to hold
- * off a failover. `finishCreation` connects and checks the nodes of an interrupted creation.
+ * off a failover. `finishCreation` connects and checks the nodes of an interrupted creation. `finishChange` applies
+ * an interrupted change again.
  */
 interface TopologyStep extends OnNode {
-  readonly kind: 'rebuild' | 'release' | 'finishCreation';
+  readonly kind: 'rebuild' | 'release' | 'finishCreation' | 'finishChange';
   /** The commands that would do the same, for display. */
   readonly shown: readonly string[];
 }
@@ -375,6 +376,7 @@ export function shownStep(step: RepairStep): readonly string[] {
     case 'rebuild':
     case 'release':
     case 'finishCreation':
+    case 'finishChange':
     case 'endAddition':
     case 'settle':
       return step.shown;

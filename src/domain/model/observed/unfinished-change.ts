@@ -1,3 +1,11 @@
+/** What a topology should become. */
+export interface ApplyRequest {
+  /** As in a topology file. Null resets a field to its default. */
+  readonly fields: Readonly<Record<string, unknown>>;
+  /** Whether omitted fields get their defaults, as in a file, or stay as they are. */
+  readonly omitted: 'default' | 'keep';
+}
+
 /** What the servers cannot tell about a change that was begun, and what the next one needs to finish it. */
 export interface UnfinishedChange {
   /** The fields that are being changed. */
@@ -12,4 +20,8 @@ export interface UnfinishedChange {
   readonly leaving: readonly string[];
   /** Whether slots remain to be distributed. */
   readonly rebalance: boolean;
+  /** The lease of the work on it. Versions up to 1.8 name none. */
+  readonly creator?: string | undefined;
+  /** What a repair applies again. Undefined after a failure or a cancellation, where the user decides how to go on. */
+  readonly request?: ApplyRequest | undefined;
 }

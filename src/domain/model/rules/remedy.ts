@@ -1,3 +1,4 @@
+import type { ApplyRequest } from '../observed/unfinished-change';
 import type { SlotRange } from '../slot-ranges';
 import type { Text } from '../text';
 
@@ -79,6 +80,7 @@ export type Repair =
   | { readonly kind: 'releaseHolds'; readonly nodes: readonly string[] }
   | { readonly kind: 'rebuild' }
   | { readonly kind: 'finishCreation' }
+  | { readonly kind: 'finishChange'; readonly request: ApplyRequest }
   | { readonly kind: 'settleAddition'; readonly addition: string }
   | { readonly kind: 'startNodes'; readonly nodes: readonly string[] }
   | { readonly kind: 'unpauseNodes'; readonly nodes: readonly string[] };

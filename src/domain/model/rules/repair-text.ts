@@ -103,6 +103,8 @@ export function repairText(repair: Repair, nodes: readonly NodeSnapshot[]): Text
       );
     case 'finishCreation':
       return text('Start the nodes, connect them, and check that the topology is ready.');
+    case 'finishChange':
+      return text('Apply the rest of the change.');
     case 'settleAddition':
       return text('Remove the partly added nodes, or finish adding them.');
     case 'startNodes':
@@ -199,6 +201,8 @@ export function repairedText(repair: Repair, changed: readonly string[]): Text {
       return text('Created what was missing, and started the nodes');
     case 'finishCreation':
       return text('Finished creating the topology');
+    case 'finishChange':
+      return text('Finished the interrupted change');
     case 'settleAddition':
       return text('No partly added node is left');
     case 'startNodes':

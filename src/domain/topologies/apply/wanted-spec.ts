@@ -1,4 +1,5 @@
 import { Failure } from '../../model/failure';
+import type { ApplyRequest } from '../../model/observed/unfinished-change';
 import { majorityOf } from '../../model/sizes';
 import type { Spec } from '../../model/spec';
 import { text } from '../../model/text';
@@ -6,13 +7,7 @@ import { normalizeFields, specFromFields, type TopologyFields } from '../topolog
 import type { ParsedFile } from '../topology-file/topology-file';
 import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../topology-file/topology-schema';
 
-/** What a topology should become. */
-export interface ApplyRequest {
-  /** As in a topology file. Null resets a field to its default. */
-  readonly fields: TopologyFields;
-  /** Whether omitted fields get their defaults, as in a file, or stay as they are. */
-  readonly omitted: 'default' | 'keep';
-}
+export type { ApplyRequest };
 
 /** A request, resolved against a topology. */
 export interface Goal {

@@ -276,6 +276,7 @@ export const LEFT_OUT: Readonly<Partial<Record<RepairKind, string>>> = {
   renewCertificates: OURS,
   rebuild: OURS,
   finishCreation: OURS,
+  finishChange: OURS,
   settleAddition: OURS,
   fixAddress: 'Its advice is that of reintroduceNodes.',
 };

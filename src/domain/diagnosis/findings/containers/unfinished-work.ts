@@ -58,11 +58,10 @@ export const unfinishedChange: Rule = {
   needs: ['container'],
   summary: 'A change of settings, version or size has not finished',
   severities: ['warning'],
-  // The record names the fields, but not the values that were asked for.
-  repairs: [],
+  repairs: ['finishChange'],
   afterMs: 5000,
-  find: ({ name, unfinishedChange: change }) =>
-    change
+  find: ({ name, unfinishedChange: change, isBeingChanged }) =>
+    change && !isBeingChanged
       ? [
           {
             about: 'topology',
@@ -71,7 +70,9 @@ export const unfinishedChange: Rule = {
             nodes: [],
             evidence:
               change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
-            remedy: advise(text('If it was interrupted, apply it again.')),
+            remedy: change.request
+              ? repairWith({ kind: 'finishChange', request: change.request })
+              : advise(text('If it was interrupted, apply it again.')),
           },
         ]
       : [],

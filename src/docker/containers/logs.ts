@@ -85,6 +85,9 @@ export async function readLogTail(
 
 const LAST_LINES = 6;
 
+/** The report about a server that was killed from outside. Its log and its options are not the cause. */
+export const WAS_KILLED = 'it was killed (exit code 137)';
+
 /**
  * Why a container's server exited, with the last lines of its log. Undefined while it is running.
  * @throws Failure, Cancelled
@@ -96,6 +99,7 @@ export async function exitReport(
 ): Promise<string | undefined> {
   const { State } = await inspectContainer(engine, id, signal);
   if ((State.Running && !State.Restarting) || State.Status === 'created') return undefined;
+  if (State.ExitCode === 137 && !State.OOMKilled) return WAS_KILLED;
   const said = await readLogTail(engine, id, 20, signal);
   const oom = State.OOMKilled ? ', out of memory' : '';
   return `ended with code ${State.ExitCode}${oom}: ${lastWords(said)}`;

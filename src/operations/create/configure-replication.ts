@@ -1,3 +1,4 @@
+import { WAS_KILLED } from '../../docker/containers/logs';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
@@ -103,7 +104,7 @@ async function throwIfEnded(node: NodeHandle): Promise<void> {
   if (why !== undefined) {
     throw new ServerEnded(text('{0}: its server exited', node.name), {
       why,
-      next: text('Check the options and the extra configuration lines.'),
+      next: why === WAS_KILLED ? undefined : text('Check the options and the extra configuration lines.'),
       remedies: ['showLog'],
     });
   }

@@ -1,5 +1,5 @@
 import { inspectContainer } from '../../docker/containers/containers';
-import { exitReport } from '../../docker/containers/logs';
+import { exitReport, WAS_KILLED } from '../../docker/containers/logs';
 import { ignoreNotFound } from '../../docker/engine-errors';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { untestedNote } from '../../domain/model/images/untested-version';
@@ -72,9 +72,11 @@ async function awaitReply(
     because(silence);
     const why = await exitReport(engine, containerOf(node).id, signal);
     if (why !== undefined) {
+      const what = text('{0} exited right after it was started', node.name);
+      if (why === WAS_KILLED) throw new Failure(what, { why });
       const next = text('Fix the problem shown in the node’s log, then start the node again.');
       const untested = await versionNote(monitor, node, signal);
-      throw new Failure(text('{0} exited right after it was started', node.name), {
+      throw new Failure(what, {
         why,
         next: untested ? text('{0} {1}', next, untested) : next,
       });

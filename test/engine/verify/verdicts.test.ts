@@ -2,10 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { applicationOn } from '../../../src/app/application';
 import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
+import { existing } from '../../../src/domain/model/failure';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
 import { DATA_CONF } from '../../../src/domain/topologies/create/plan-topology';
+import { waitForServer } from '../../../src/operations/create/configure-replication';
+import { nodeHandles } from '../../../src/operations/nodes/node-handle';
+import { confirmStarted } from '../../../src/operations/verify/node-states';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
@@ -44,6 +48,16 @@ test('a server that exits at once is not reported as restarted or started', { ta
   ]);
   for (const action of ['restart', 'start'] as const)
     await expect(onReplica(t, action)).rejects.toThrow(/exited right after it was started.*Bad directive/);
+});
+
+test('a server that is killed after its start is not explained by its log', async () => {
+  const t = await create('replication', 'redis:8.0', { replicas: 0 });
+  const only = headOf(t);
+  execFileSync('docker', ['kill', containerOf(only).id]);
+  const [handle] = await nodeHandles(fixture.monitor, t);
+  const killed = { why: 'it was killed (exit code 137)', next: undefined };
+  await expect(confirmStarted(fixture.monitor, [only.id], work())).rejects.toMatchObject(killed);
+  await expect(waitForServer(existing(handle), work().signal)).rejects.toMatchObject(killed);
 });
 
 test('actions on a healthy node have no remarks, and a stop says if the server died instead of saving', async () => {

@@ -88,6 +88,8 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
         throw new Failure(text('“password” must be a string'), {
           next: text('To have a password generated, set “auth” to “password”.'),
         });
+      for (const [option, value] of Object.entries({ engine, publishOn }))
+        if (typeof (value ?? '') !== 'string') throw new Failure(text('“{0}” must be a string', option));
       if (typeof reuse !== 'boolean') throw new Failure(text('“reuse” must be true or false'));
       if (typeof forward !== 'boolean') throw new Failure(text('“forward” must be true or false'));
       const wanted = endpointRequest(endpoint);

@@ -335,6 +335,9 @@ async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnseen 
     return run.next !== undefined;
   };
   const groups: FindingPlan[][] = groupBy(plans, (one) => joinKey(one.plan.repair) ?? one);
+  // A change needs a sound topology, so what its process has left behind is repaired first.
+  const turnOf = ([one]: FindingPlan[]): number => Number(one?.plan.repair.kind === 'finishChange');
+  groups.sort((a, b) => turnOf(a) - turnOf(b));
   let hasChanged = false;
   for (let group = groups.shift(); group; group = groups.shift()) {
     const current = hasChanged

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { readTakeDownRecords } from '../../docker/records/take-down-records';
 import { changedDirectives } from '../../domain/model/config/edit';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
@@ -23,6 +24,7 @@ import {
   stoppedNodes,
 } from '../../domain/topologies/restart/restart-plan';
 import { TRIAL_DIR, trialConf } from '../../domain/topologies/restart/trial-config';
+import { holdsIn } from '../../domain/topologies/take-down/records';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { loadedModules } from '../backup/modules';
 import { checkFailover } from '../failover/check-readiness';
@@ -61,7 +63,11 @@ export async function checkRestart(
     await serverVersionOf(engine, change.image, operation.signal);
     if (usesTls(found)) await assertTls(engine, change.image, operation.signal);
   }
-  if (stoppedNodes(found).length > 0 || (await interruptedMasters(engine, found)).length > 0) {
+  // An interrupted restart may have left a replica that cannot be promoted yet. The restart sets that back first.
+  const isInterrupted =
+    holdsIn(await readTakeDownRecords(engine, found.id)).length > 0 ||
+    (await interruptedMasters(engine, found)).length > 0;
+  if (stoppedNodes(found).length > 0 || isInterrupted) {
     const note = text(
       'The change has not been tested yet. It will be tested once all nodes are running again, before any node is restarted.',
     );

@@ -62,7 +62,10 @@ export async function rollingRestart(
       ? checked
       : await checkRestart(monitor, topologyId, change, operation);
     if (!settings)
-      throw new Failure(unfinished, { why: 'a node has stopped', remedies: ['retry', 'openDashboard'] });
+      throw new Failure(unfinished, {
+        why: 'a node has stopped, or may not be promoted',
+        remedies: ['retry', 'openDashboard'],
+      });
     const topology = await monitor.query(topologyId, { relist: true });
     const pending = await nodesLacking(monitor, topology, change, settings);
     const backup = await backUp(monitor, topology, change, operation);

@@ -76,17 +76,26 @@ test.for([
   },
 );
 
-test('repair finishes an upgrade that was killed while it held off a failover', async () => {
-  const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
-  const upgrade = start('--verbose', 'apply', t.name, '--image', 'redis:8.8');
-  upgrade.child.stderr?.on('data', (said) => /to rejoin/.test(String(said)) && upgrade.child.kill('SIGKILL'));
-  await upgrade.ended;
-  expect(await problemsOf(t.name)).toEqual(expect.arrayContaining(['unfinished-change', 'held-back']));
-  await succeed('repair', t.name, '--yes');
-  const images = await docker('ps', '--filter', `name=${t.name}-`, '--format', '{{.Image}}');
-  expect(images.split('\n')).toEqual(t.nodes.map(() => 'redis:8.8'));
-  await succeed('status', t.name);
-});
+test.for([
+  ['repair', '--yes'],
+  ['apply', '--image', 'redis:8.8'],
+])(
+  '%s finishes an upgrade that was killed while it held off a failover',
+  async ([command = '', ...options]) => {
+    const t = await create('sentinel', 'redis:8.0', { replicas: 1 });
+    const upgrade = start('--verbose', 'apply', t.name, '--image', 'redis:8.8');
+    upgrade.child.stderr?.on(
+      'data',
+      (said) => /to rejoin/.test(String(said)) && upgrade.child.kill('SIGKILL'),
+    );
+    await upgrade.ended;
+    expect(await problemsOf(t.name)).toEqual(expect.arrayContaining(['unfinished-change', 'held-back']));
+    await succeed(command, t.name, ...options);
+    const images = await docker('ps', '--filter', `name=${t.name}-`, '--format', '{{.Image}}');
+    expect(images.split('\n')).toEqual(t.nodes.map(() => 'redis:8.8'));
+    await succeed('status', t.name);
+  },
+);
 
 test('repair does not go on with a change that was canceled', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { CommanderError } from 'commander';
 import { explainPasswordValue } from './arguments/password';
 import { MISUSED, OK } from './exit-codes';
@@ -5,11 +6,21 @@ import { surviveClosedOutput } from './output';
 import { createProgram } from './program';
 import { withProgramSeparator } from './run/run-arguments';
 
+/**
+ * Polling and copying keep almost nothing, but V8 answers their steady garbage by growing the heap by 100 MB or more. V8
+ * reads these flags at each collection. Only the command line sets them: the editor and the library do not own their process.
+ */
+function keepHeapSmall(): void {
+  setFlagsFromString('--semi-space-growth-factor=1');
+  setFlagsFromString('--heap-growing-percent=50');
+}
+
 async function main(given: readonly string[]): Promise<void> {
   surviveClosedOutput();
   const program = await createProgram(given);
   const args = withProgramSeparator(program, given);
   explainPasswordValue(program, args);
+  keepHeapSmall();
   await program.parseAsync(args, { from: 'user' });
 }
 

@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { startClusterCheck } from '../../app/cluster-check/cluster-check';
 import { clusterCheckReport, clusterCommand } from '../../app/reports/cluster-check-report';
 import { type Document, markdownText, type SectionPart } from '../../app/reports/document';
@@ -65,7 +64,6 @@ export async function checkProgram(
   const at = Date.now();
   let code = OK;
   let check: ClusterCheck;
-  keepHeapSmall();
   try {
     const recording = await startClusterCheck(app, id, request.accepted, operation, {
       access,
@@ -96,15 +94,6 @@ export async function checkProgram(
     return code || FAILED;
   }
   return conclude(invocation, request, check, at, code);
-}
-
-/**
- * A recording keeps almost nothing, but V8 answers its steady garbage by growing the heap by about 100 MB. V8 reads
- * these flags at each collection. Only the command line sets them: the editor and the library do not own their process.
- */
-function keepHeapSmall(): void {
-  setFlagsFromString('--semi-space-growth-factor=1');
-  setFlagsFromString('--heap-growing-percent=50');
 }
 
 async function conclude(

@@ -41,7 +41,7 @@ import { planRestore, type RestorePlan } from './plan-restore';
 import { type Replaced, replaceData } from './replace-data';
 import { roomProblems } from './restore-room';
 import { openTarget, type RestoreTarget } from './restore-target';
-import { type StagedShard, withStagedSnapshots } from './stage-snapshots';
+import { type StagedShard, type Staging, withStagedSnapshots } from './stage-snapshots';
 
 export interface Restored {
   readonly keys: number;
@@ -75,13 +75,13 @@ export function restoreBackup(
       plan,
       loadFromBytes,
       operation,
-      (staged) =>
+      (staging) =>
         withLockout(
           monitor,
           plan.to,
-          { ...what, nodes, pausesCompression: staged.length > 0 },
+          { ...what, nodes, pausesCompression: staging.isPlanned },
           operation,
-          () => replaceSafely(monitor, what, plan, staged, operation),
+          () => replaceSafely(monitor, what, plan, staging, operation),
         ),
     ).finally(release);
     const remarks = [...notes, ...replaced.remarks, ...problems];
@@ -218,7 +218,7 @@ async function replaceSafely(
   monitor: NodeControl,
   what: Pick<RestoreRecord, 'source' | 'creator'>,
   plan: RestorePlan,
-  staged: readonly StagedShard[],
+  staging: Staging,
   operation: OperationContext,
 ): Promise<Replaced> {
   const { topology, masters, connect } = plan.to;
@@ -233,15 +233,16 @@ async function replaceSafely(
         connect,
       })
     : undefined;
-  // What the newer masters have saved may be unreadable for the others, and then could not be put back.
-  if (before && areMixed(masters.map(({ node }) => node))) {
-    await withPlan(monitor, before, plan.to, operation.signal, async () => {}).catch(
-      async (error: unknown) => {
-        await discardBackup(monitor, engine, before);
-        throw error;
-      },
-    );
-  }
+  const getReady = async (): Promise<readonly StagedShard[]> => {
+    // What the newer masters have saved may be unreadable for the others, and then could not be put back.
+    if (before && areMixed(masters.map(({ node }) => node)))
+      await withPlan(monitor, before, plan.to, operation.signal, async () => {});
+    return staging.shards;
+  };
+  const staged = await getReady().catch(async (error: unknown) => {
+    if (before) await discardBackup(monitor, engine, before);
+    throw error;
+  });
   // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
   const followsInterruption = (await readRestoreRecords(engine)).some(
     (one) => one.topology === topology.id && !one.lockout,

@@ -5,7 +5,7 @@ import { timeLimits } from '../time-limits';
 import type { RouteName, Target } from './dial';
 import { LookupStalls, MAX_LOOKUP_MS } from './lookup-stalls';
 import { type Client, openClient } from './open-client';
-import { pipeCommands } from './pipe';
+import { type Pieces, pipeCommands } from './pipe';
 import { isQuestion } from './questions';
 import {
   type BytesReply,
@@ -132,7 +132,7 @@ export class NodeConnection {
    * @returns the error replies
    * @throws NoRoute, NoReply
    */
-  pipe(commands: Buffer, count: number, timeoutMs: number): Promise<ServerError[]> {
+  pipe(commands: Pieces, count: number, timeoutMs: number): Promise<ServerError[]> {
     return this.#piping(async () => {
       const client = await this.#open(timeoutMs);
       return this.#inTime(client, pipeCommands(client.stream, commands, count), timeoutMs);
@@ -153,7 +153,7 @@ export class NodeConnection {
       this.#retired.add(client);
       // A poll that gives up must not cut off an operation that shares its connection and has more patience.
       if (!mayBeLate()) client.redis.disconnect();
-      if (error instanceof NoReply) error.node = this.#target.name;
+      if (error instanceof NoReply) error.node ??= this.#target.name;
       throw error;
     } finally {
       const others = (this.#waiting.get(client) ?? 1) - 1;

@@ -1,15 +1,18 @@
 import type { Duplex } from 'node:stream';
 import { ConnectionLost, ServerError } from './reply';
 
+export type Pieces = readonly Buffer[] | AsyncIterable<Buffer>;
+
 const [LINE_FEED, MINUS] = Buffer.from('\n-');
 
 /**
  * Writes encoded commands to a client's stream and reads their replies, which the client does not get to see.
+ * @param commands in pieces, each of which is asked for when the one before has left
  * @param count the number of commands, each of which must have a reply of one line
  * @returns the error replies
- * @throws ConnectionLost
+ * @throws ConnectionLost; what `commands` throws. The stream may then end within a command, and cannot be used again
  */
-export function pipeCommands(stream: Duplex, commands: Buffer, count: number): Promise<ServerError[]> {
+export function pipeCommands(stream: Duplex, commands: Pieces, count: number): Promise<ServerError[]> {
   return new Promise((resolve, reject) => {
     const clientListeners = stream.listeners('data') as ((chunk: Buffer) => void)[];
     const errors: ServerError[] = [];
@@ -34,6 +37,10 @@ export function pipeCommands(stream: Duplex, commands: Buffer, count: number): P
     };
     stream.on('data', onData).on('close', onClose);
     for (const listener of clientListeners) stream.off('data', listener);
-    stream.write(commands);
+    const send = async (): Promise<void> => {
+      for await (const piece of commands)
+        if (await new Promise((sent) => stream.write(piece, sent))) return onClose();
+    };
+    send().catch(reject);
   });
 }

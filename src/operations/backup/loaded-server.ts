@@ -34,7 +34,7 @@ const WORK_DIR = '/loaded';
 export const SAVED_SNAPSHOT = `${WORK_DIR}/${DUMP_FILE}`;
 
 /** More than servers in use have; databases without keys cost next to nothing. */
-const DATABASES = 1024;
+export const DATABASES = 1024;
 
 /** What a temporary server runs. Without a module, its data types cannot be read. */
 export interface Software {

@@ -2,13 +2,23 @@ import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { type Text, text } from '../../domain/model/text';
 import type { KeyBatch } from '../keys/key-batch';
-import { BULK_MS, type Command, readBatches, readingAhead, type Server, sum, tryIn } from '../keys/keyspace';
+import {
+  BULK_MS,
+  type Command,
+  readBatches,
+  readingAhead,
+  runIn,
+  type Server,
+  sum,
+  tryIn,
+} from '../keys/keyspace';
 import { settleAll } from '../nodes/wait';
 import { copyWithProtection, hasProtectedKeys, lostProtection, type Send } from './eviction-protection';
+import { DATABASES, type LoadedServer } from './loaded-server';
 import type { RestoreTarget } from './restore-target';
-import { READ_KEYS } from './scripts';
+import { readKeys } from './scripts';
 
-/** A batch ends with the value that reaches this size, which bounds our memory. */
+/** A batch ends with the value that reaches this size, and a larger value is read in pieces. That bounds our memory. */
 const BATCH_BYTES = 1024 * 1024;
 
 interface CopiedKeys {
@@ -28,7 +38,7 @@ interface CopiedKeys {
  * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
  */
 export async function restoreKeys(
-  from: Server,
+  from: LoadedServer,
   to: RestoreTarget,
   copied: (keys: number) => void,
   { signal, proveLock }: OperationContext,
@@ -38,13 +48,18 @@ export async function restoreKeys(
   let rejected = 0;
   let unprotected: Text | undefined;
   const protects = await hasProtectedKeys(from.connection);
+  const parking = parkingOf(from);
+  const commandsOf = (batch: KeyBatch): AsyncIterable<Buffer> =>
+    batch.restoreCommands((name, bytes) => unpark(from, parking ?? 0, name, bytes));
+  const write = (master: Server, batch: KeyBatch): Promise<number> =>
+    send(master, commandsOf(batch), batch.count + 1);
   const copy = (master: Server, batch: KeyBatch): Promise<number> => {
     if (!protects) return write(master, batch);
     const source: Send = (commands) => tryIn(from, batch.db, commands);
     // Other sources may be piping keys through the same connection.
     const target: Send = (commands) =>
       master.connection.pipe(
-        encode([['SELECT', String(batch.db)], ...commands]),
+        [encode([['SELECT', String(batch.db)], ...commands])],
         commands.length + 1,
         BULK_MS,
       );
@@ -68,13 +83,35 @@ export async function restoreKeys(
 }
 
 /** Reads the first batch, to know that reading works before anything is deleted. @throws Failure, Cancelled */
-export async function proveReadable(from: Server, signal: AbortSignal): Promise<void> {
+export async function proveReadable(from: LoadedServer, signal: AbortSignal): Promise<void> {
   await batches(from, signal).next();
+  const parking = parkingOf(from);
+  if (parking === undefined) return;
+  // FLUSHDB would also drop the search indexes.
+  const [parked] = await runIn(from, parking, [['RANDOMKEY']]);
+  if (Buffer.isBuffer(parked)) await runIn(from, parking, [['UNLINK', parked]]);
 }
 
 /** Keys that have expired in the meantime are left out. */
-const batches = (from: Server, signal: AbortSignal): AsyncGenerator<KeyBatch> =>
-  readBatches(from, READ_KEYS, String(BATCH_BYTES), signal);
+const batches = (from: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> =>
+  readBatches(from, readKeys(parkingOf(from)), String(BATCH_BYTES), signal);
+
+/** A database without keys. */
+const parkingOf = ({ keys }: LoadedServer): number | undefined =>
+  Array.from({ length: DATABASES }, (_, db) => db).find((db) => !keys.has(db));
+
+/** Reads a parked DUMP, and deletes it. */
+async function* unpark(from: Server, db: number, name: Buffer, bytes: number): AsyncGenerator<Buffer> {
+  for (let at = 0; at < bytes; at += BATCH_BYTES) {
+    const end = Math.min(bytes, at + BATCH_BYTES);
+    const [piece] = await runIn(from, db, [
+      ['GETRANGE', name, String(at), String(end - 1)],
+      ...(end === bytes ? [['UNLINK', name]] : []),
+    ]);
+    if (!Buffer.isBuffer(piece) || piece.length !== end - at) throw new Error('a parked value is incomplete');
+    yield piece;
+  }
+}
 
 function encode(commands: readonly Command[]): Buffer {
   const bulk = (word: string | Buffer) => [`$${Buffer.byteLength(word)}\r\n`, word, '\r\n'];
@@ -82,8 +119,9 @@ function encode(commands: readonly Command[]): Buffer {
   return Buffer.concat(parts.map((part) => Buffer.from(part)));
 }
 
-async function write(master: Server, batch: KeyBatch): Promise<number> {
-  const errors = await master.connection.pipe(batch.restoreCommands(), batch.count + 1, BULK_MS);
+/** @returns the number of commands that were rejected for lack of memory */
+async function send(master: Server, commands: AsyncIterable<Buffer>, count: number): Promise<number> {
+  const errors = await master.connection.pipe(commands, count, BULK_MS);
   const other = errors.find(({ code }) => code !== 'OOM');
   if (other)
     throw new Failure(text('{0} rejected the keys', master.name), {

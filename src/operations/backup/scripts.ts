@@ -20,18 +20,27 @@ end`;
 /**
  * Reads keys with their DUMPs until ARGV[4] bytes are reached. Takes cursor and count of a SCAN, and the keys that the
  * last call left unread. Returns the next cursor, the records in one string, and the keys left unread, if any.
+ * @param parking an empty database, in which a larger DUMP is left to be read in pieces. The batch ends with that key
  */
-export const READ_KEYS = `${EXPIRY}
+export const readKeys = (parking: number | undefined): string => `${EXPIRY}
+local parking, most = ${parking ?? 'nil'}, tonumber(ARGV[4])
 local page = ARGV[3] == '' and call('SCAN', ARGV[1], 'COUNT', ARGV[2]) or {ARGV[1], cmsgpack.unpack(ARGV[3])}
-local keys, found, left, pack = page[2], {}, tonumber(ARGV[4]), struct.pack
+local keys, found, left, pack = page[2], {}, most, struct.pack
 while left > 0 and #keys > 0 do
   local key = table.remove(keys)
   local expires, value = expiry(key), call('DUMP', key)
   if value then
+    local bytes = #value
+    if parking and bytes > most then
+      local name = table.concat(call('TIME'), '.')
+      call('SELECT', parking)
+      call('SET', name, value)
+      value = value:sub(1, 1) .. name
+    end
     -- Not through pack, which copies byte by byte.
-    found[#found + 1] = pack(${RECORD}, #key, key, #value, expires, #value, '')
+    found[#found + 1] = pack(${RECORD}, #key, key, bytes, expires, #value, '')
     found[#found + 1] = value
-    left = left - #value
+    left = left - bytes
   end
 end
 return {page[1], table.concat(found), #keys > 0 and cmsgpack.pack(keys) or ''}`;

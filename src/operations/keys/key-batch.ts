@@ -1,4 +1,7 @@
-/** A key as scripts pack it: name, size of its DUMP, expiry, content. Name and content are preceded by their lengths. */
+/**
+ * A key as scripts pack it: name, size of its DUMP, expiry, content. Name and content are preceded by their lengths. The
+ * content is the DUMP, or else its first byte and the name under which it is parked on the server.
+ */
 export const RECORD = `'>I4c0I4dI4c0'`;
 
 /** Positions after the name, in bytes. */
@@ -48,22 +51,32 @@ export class KeyBatch {
     return this.starts.some((at) => [6, 7].includes(this.records[this.#afterKey(at) + CONTENT] ?? 0));
   }
 
-  /** An encoded SELECT, and a RESTORE for each key. The contents must be DUMPs. */
-  restoreCommands(): Buffer {
+  /** An encoded SELECT, and a RESTORE for each key. @param unpark reads a parked DUMP */
+  async *restoreCommands(
+    unpark: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
+  ): AsyncGenerator<Buffer> {
     const { records } = this;
     const commands = Buffer.alloc(this.#bytes() + (this.count + 1) * FRAMING_BYTES);
     let length = commands.write(`*2\r\n${bulk('SELECT')}${bulk(String(this.db))}`);
+    let sent = 0;
     for (const at of this.starts) {
       const afterKey = this.#afterKey(at);
+      const content = afterKey + CONTENT;
       const end = this.#end(at);
+      const bytes = records.readUInt32BE(afterKey);
       const expiry = bulk(String(records.readDoubleBE(afterKey + EXPIRY)));
       length += commands.write(`${BEFORE_KEY}$${afterKey - at - 4}\r\n`, length);
       length += records.copy(commands, length, at + 4, afterKey);
-      length += commands.write(`\r\n${expiry}$${end - afterKey - CONTENT}\r\n`, length);
-      length += records.copy(commands, length, afterKey + CONTENT, end);
+      length += commands.write(`\r\n${expiry}$${bytes}\r\n`, length);
+      if (bytes === end - content) length += records.copy(commands, length, content, end);
+      else {
+        yield commands.subarray(sent, length);
+        sent = length;
+        yield* unpark(records.subarray(content + 1, end), bytes);
+      }
       length += commands.write(AFTER_VALUE, length);
     }
-    return commands.subarray(0, length);
+    yield commands.subarray(sent, length);
   }
 
   #key(at: number): Buffer {

@@ -130,6 +130,29 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     else expect(await isRestored()).toBe(true);
   });
 
+  test('as much data as is restored is backed up while the snapshot is sent', async () => {
+    const { t, backup, master, keys, restore, isRestored, safetyBackups } = await prepared();
+    await restore();
+    /** The temporary server stands still until the safety backup is nearly done. */
+    const holdingUp = (then: 'unpause' | 'kill') => {
+      let id = '';
+      return work((step) => {
+        if (step.startsWith('Sending')) {
+          id = docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim();
+          docker('pause', id);
+        }
+        if (step.startsWith('Reading back')) docker(then, id);
+      });
+    };
+    const operation = holdingUp('unpause');
+    expect(await restore(operation)).toEqual({ keys, expired: 0 });
+    expect([pathOf(operation), await isRestored()]).toEqual(['snapshots', true]);
+
+    await send(fixture, t, [['SET', 'previous', 'data']]);
+    await expect(restore(holdingUp('kill'))).rejects.toThrow(Failure);
+    expect([await run(master, 'DBSIZE'), await safetyBackups()]).toEqual([keys + 1, []]);
+  });
+
   test('a codec in rdbcompression is turned off while data that does not compress is loaded, and comes back', {
     tags: ['release'],
   }, async () => {
@@ -208,6 +231,35 @@ describe('keys are copied instead', { tags: ['release'], timeout: 240_000 }, () 
     const operation = work();
     expect(await restoreBackup(fixture.monitor, backup, id, operation)).toEqual({ keys, expired: 0 });
     expect(pathOf(operation)).toBe('keys');
+  });
+});
+
+describe('large values', { timeout: 240_000 }, () => {
+  test('are copied in pieces, with their databases and expiries', async () => {
+    const t = await create('replication', 'redis:7.0', { replicas: 0 });
+    const master = fixture.master(t.id);
+    const MB = 2 ** 20;
+    await send(fixture, t, [
+      ['SET', 'first', randomBytes(5 * MB), 'PXAT', '4000000000000'],
+      ['HSET', 'second', 'a', randomBytes(2 * MB), 'b', randomBytes(MB)],
+      ['COPY', 'first', 'third', 'DB', '2'],
+    ]);
+    const digest = cli(master, 'DEBUG DIGEST');
+    const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+    await run(master, 'FLUSHALL');
+    const spy = vi.spyOn(NodeConnection.prototype, 'batchBytes');
+    onTestFinished(() => spy.mockRestore());
+
+    const operation = work();
+    const restored = await restoreBackup(fixture.monitor, backup, t.id, operation, Infinity);
+    expect([restored, pathOf(operation)]).toEqual([{ keys: 3, expired: 0 }, 'keys']);
+    expect([cli(master, 'DEBUG DIGEST'), await run(master, 'PEXPIRETIME first')]).toEqual([digest, 4e12]);
+    const replies = spy.mock.settledResults.flatMap(({ value }) => [value].flat(2)).filter(Buffer.isBuffer);
+    expect(replies.reduce((most, { length }) => Math.max(most, length), 0)).toBe(MB);
+
+    // What was read to prove that reading works must not get into the snapshot.
+    expect(await restoreBackup(fixture.monitor, backup, t.id, work(), 0)).toEqual({ keys: 3, expired: 0 });
+    expect(cli(master, 'DEBUG DIGEST')).toBe(digest);
   });
 });
 

@@ -395,15 +395,15 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
   });
 
-  test('if the temporary server is killed, the previous data stays or returns', {
+  test('if the temporary server is killed, the previous data stays, unless the snapshot has been sent', {
     tags: ['release'],
   }, async () => {
-    const { t, backup, restore } = await prepared();
+    const { t, backup, restore, isRestored } = await prepared();
     const kill = () =>
       docker('kill', docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim());
-    for (const step of ['Sending', LOADING]) {
-      await expect(restore(atStep(step, kill))).rejects.toThrow(Failure);
-      for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
-    }
+    await expect(restore(atStep('Sending', kill))).rejects.toThrow(Failure);
+    for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
+    await restore(atStep(LOADING, kill));
+    expect(await isRestored()).toBe(true);
   });
 });

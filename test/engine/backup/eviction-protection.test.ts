@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { keySlot } from '../../../src/domain/model/slots/key-slot';
 import { render } from '../../../src/domain/model/text';
@@ -52,16 +54,16 @@ function simulateBless(canSet: boolean): void {
   ) {
     return batchBytes.call(this, commands.map(translated), ms);
   });
-  vi.spyOn(NodeConnection.prototype, 'pipe').mockImplementation(function (
+  vi.spyOn(NodeConnection.prototype, 'pipe').mockImplementation(async function (
     this: NodeConnection,
     commands,
     ...rest
   ) {
     const blessings = /\*4\r\n\$5\r\nBLESS\r\n\$3\r\nSET\r\n\$\d+\r\n(.+)\r\n\$8\r\nNO-EVICT\r\n/g;
-    const sent = commands
+    const sent = (await buffer(Readable.from(commands)))
       .toString('latin1')
       .replace(blessings, (all, key) => (canSet ? encoded('EVAL', SET, '1', key) : all));
-    return pipe.call(this, Buffer.from(sent, 'latin1'), ...rest);
+    return pipe.call(this, [Buffer.from(sent, 'latin1')], ...rest);
   });
 }
 

@@ -28,6 +28,12 @@ test("another image gets its own modules and permissions, and the user's additio
   expect(forImage(changed, 'data', spec, next, old)).toBe(conf);
 });
 
+test('a node that comes from Redis 6.2 allows DEBUG from its own machine, like a new one', () => {
+  const upgraded = (conf: string) => forImage(conf, 'data', undefined, redis(6, 2, ''), redis(7, 0, ''));
+  expect(upgraded('port 1\n')).toMatch(/^enable-debug-command local$/m);
+  expect(upgraded('enable-debug-command no\n')).not.toContain('local');
+});
+
 test('the guests of a sentinel with a password get the rights that another version knows', () => {
   const spec = { ...defaultSpec('sentinel', 's', 'redis'), auth: 'password' } as const;
   const [old, next] = [redis(7, 0, '/old.so'), redis(8, 4, '/new.so')];

@@ -1,5 +1,5 @@
 import { withoutBundled } from '../../model/config/bundled-modules';
-import type { ServerVersion } from '../../model/images/server-version';
+import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { type Spec, USUAL_RIGHTS } from '../../model/spec';
 import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../create/acl';
 import { withBusSetting } from '../create/cluster-bus';
@@ -35,6 +35,9 @@ export function forImage(
       ...wanted.filter((rule) => !old.includes(rule) && !words.includes(rule)),
     ].join(' ');
   });
+  const lacksDebug =
+    !atLeast(from.server, 7, 0) && !lines.some((line) => /^enable-debug-command /.test(line));
+  if (kind === 'data' && lacksDebug && atLeast(to.server, 7, 0)) adapted.push('enable-debug-command local');
   const joined = `${adapted.join('\n')}\n`;
   return kind === 'data' ? withBusSetting(joined, to.server) + to.moduleConf : joined;
 }

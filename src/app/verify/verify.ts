@@ -27,6 +27,11 @@ export async function verifyTopology(
   const isLockedOut = await isRestoring(app.monitor, topology.id);
   const working = await runChecks(app.monitor, topology.id, operation, writes && !isLockedOut);
   if (isLockedOut) working.push({ what: lockedOut(topology.name), outcome: 'failed', evidence: [] });
+  const restore = app.monitor.store.get(topology.id)?.unfinishedRestore;
+  if (restore && !restore.isDataWhole && !isLockedOut) {
+    const what = text('The restore or import of "{0}" has not finished', restore.source);
+    working.push({ what, outcome: 'failed', evidence: [] });
+  }
   const { conditions = [], findings = [] } =
     topology.shape === 'replication'
       ? {}

@@ -115,7 +115,7 @@ function noteState({ out, options }: Invocation, topology: TopologySnapshot, { n
   if (state) out.note(`${SIGNS.warning} ${failureLines(state, name).join('\n')}`);
 }
 
-/** @returns false if the files were to be changed, and a problem is left */
+/** @returns false if nothing can be done about a problem, or if the files were to be changed and one is left */
 async function preview(
   invocation: Invocation,
   call: RepairCall,
@@ -139,6 +139,8 @@ async function preview(
     plans.length > 0 ? shown : { repaired: [], remaining: remaining.map(plain), ...files.data },
     previewLines(planned, files, call),
   );
+  const hasNoCure = plans.length === 0 && !nextStart?.patch;
+  if (hasNoCure && remaining.some(({ severity }) => severity !== 'info')) return false;
   return !writes || (!waits && files.isDone && remaining.length === 0);
 }
 

@@ -28,6 +28,7 @@ import type { NodeConnection } from '../../../src/redis/connection';
 import { endLockouts } from '../../../src/ui/commands/files/end-lockouts';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../fixtures/backups';
+import { cli } from '../../fixtures/command-line';
 import { node, work } from '../../fixtures/fixture';
 import { pathOf } from '../../fixtures/restore-path';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -208,6 +209,11 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       expect(file).not.toMatch(/-@write|-restore-|rdbcompression no/);
     }
     expect(fixture.get(t.id).unfinishedRestore?.backup).toContain(`${t.name} before`);
+    for (const command of ['verify', 'repair'])
+      expect(await cli(command, t.name), command).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(/✖ The restore or import of .* has not finished/),
+      });
   });
 
   test('the editor ends it without a command', async () => {

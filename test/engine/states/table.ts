@@ -42,7 +42,7 @@ apply            | ok      no      no        ok     no      no    no   ok    ok 
 ls               | ok      warn    warn      ok     warn    warn  warn warn  ok     warn        ok        warn       warn     ok        ok
 status           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        ok        fail       fail     ok        ok
 diagnose         | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
-verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        ok
+verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        fail      fail       fail     ok        ok
 repair           | noop    no      no        noop   ok      ok    ok   noop  noop   fail        noop      ok         noop     noop      no
 lint             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
 env              | ok      no      ok        ok     no      no    warn ok    ok     warn        ok        ok         ok       ok        no

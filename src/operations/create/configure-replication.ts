@@ -45,7 +45,7 @@ export async function replicateFrom(
   withinMs = LINK_MS,
 ): Promise<void> {
   await replica.connection.run(['REPLICAOF', master.address, String(master.port)]);
-  await linkUp(replica, signal, withinMs);
+  await linkUp(replica, signal, withinMs, master);
   // Keeps it a replica of that master after a restart.
   await replica.connection.run(['CONFIG', 'REWRITE']);
 }
@@ -53,20 +53,58 @@ export async function replicateFrom(
 /**
  * Waits until a replica's link to its master is up.
  * @param withinMs how long copying the master's data may take, in ms
+ * @param master if given, the wait also ends if the copying keeps starting over
  * @throws Failure with the replica and the state of its link
  */
-export async function linkUp(replica: NodeHandle, signal: AbortSignal, withinMs = LINK_MS): Promise<void> {
+export async function linkUp(
+  replica: NodeHandle,
+  signal: AbortSignal,
+  withinMs = LINK_MS,
+  master?: NodeHandle,
+): Promise<void> {
+  const assertProgress = master && syncLoopCheck(replica, master);
   await waitUntil(
     text('{0}: waiting for the link to its master', replica.name),
     async () => {
       const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'])));
       if (info.get('role') === 'slave' && info.get('master_link_status') === 'up') return true;
+      await assertProgress?.();
       return new NotYet(
         `${replica.name}: role ${info.get('role')}, link ${info.get('master_link_status') ?? 'none'}`,
       );
     },
     { signal, timeoutMs: withinMs, everyMs: 15 },
   );
+}
+
+/** Full synchronizations for each replica that no restart or lost connection explains. */
+const TOO_MANY_SYNCS = 4;
+
+/** @returns a check that looks at the master once a second, and throws Failure if it keeps starting full synchronizations */
+function syncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<void> {
+  let first: number | undefined;
+  let nextAt = Date.now() + 1000;
+  return async () => {
+    if (Date.now() < nextAt) return;
+    nextAt = Date.now() + 1000;
+    const info = parseInfo(String(await master.connection.run(['INFO'], LINK_MS)));
+    first ??= Number(info.get('sync_full'));
+    const again = Number(info.get('sync_full')) - first;
+    if (again >= TOO_MANY_SYNCS * Math.max(1, Number(info.get('connected_slaves'))))
+      throw new Failure(
+        text(
+          'The synchronization of {0} with {1} has started over {2} times',
+          replica.name,
+          master.name,
+          again,
+        ),
+        {
+          next: text(
+            'The usual cause is that writes overflow the master’s client-output-buffer-limit for replicas. Raise that limit or write less, then try again.',
+          ),
+        },
+      );
+  };
 }
 
 const UP_MS = 30_000;

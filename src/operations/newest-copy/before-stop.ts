@@ -238,5 +238,5 @@ async function handOver(
     });
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
   const { to } = await runFailover(monitor, topology.id, node.id, operation);
-  return { node: node.id, what: text('{1} is master now, because {0} keeps no data on disk', node.name, to) };
+  return { node: node.id, what: text('{1} became master, because {0} keeps no data on disk', node.name, to) };
 }

@@ -40,7 +40,7 @@ export async function joinCluster(
       const master = masterFor(r);
       operation.step(text('{0} synchronizes with {1}', r.name, master.name));
       await replicate(r, master);
-      await linkUp(r, operation.signal, COPY_DATA_MS);
+      await linkUp(r, operation.signal, COPY_DATA_MS, master);
     }),
   );
   operation.step(text('Waiting until all nodes agree'));

@@ -149,3 +149,26 @@ test('a new replica follows the chosen master, also one that was created for the
   // Without this, it could move to the first master, which has no replica now, after 5 s.
   expect(await fixture.run(fresh, 'CONFIG', 'GET', 'cluster-allow-replica-migration')).toContain('no');
 });
+
+test('a replica whose synchronization keeps starting over is given up, with the usual cause', async () => {
+  const extraConfig = [
+    'client-output-buffer-limit replica 64kb 0 0',
+    'repl-backlog-size 16kb',
+    'rdb-key-save-delay 1000',
+  ];
+  const t = await fixture.create(
+    await fixture.spec('replication', 'redis:7.0', { replicas: 0, extraConfig }),
+  );
+  const master = node(t, ({ index }) => index === 0);
+  await fixture.run(master, 'EVAL', "for i = 1, 200 do redis.call('SET', i, i) end", '0');
+  let isWriting = true;
+  const writer = (async () => {
+    while (isWriting) await fixture.run(master, 'SET', 'hot', 'x'.repeat(20_000));
+  })();
+  const refusal = await add(t.id, { kind: 'replica', of: master.id }).catch((error) => error);
+  isWriting = false;
+  await writer;
+  expect(render(refusal.what)).toMatch(/has started over \d+ times/);
+  expect(render(refusal.next)).toContain('client-output-buffer-limit');
+  expect(await fixture.run(master, 'DBSIZE')).toBe(201);
+}, 60_000);

@@ -9,7 +9,8 @@ import { useRegistryPrefix } from './docker/images/registry-prefix';
 import { isLoopback } from './domain/model/addresses/addresses';
 import { errorMessage, Failure } from './domain/model/failure';
 import type { Log } from './domain/model/log';
-import { EngineMonitor } from './monitor/engine-monitor';
+import { createMonitor, FEATURES } from './features';
+import type { EngineMonitor } from './monitor/engine-monitor';
 import { EngineSession, EngineSessions, Session } from './monitor/engine-sessions';
 import { PerSession } from './monitor/per-session';
 import { Migrations } from './operations/migration/running-migrations';
@@ -62,10 +63,13 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   const migrations = new Migrations();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
   const sessions = createSessions(context, log, migrations);
-  const addresses = new Session({
-    monitor: new SavedAddresses(context, log),
-    intervalMs: settings.pollIntervalMs,
-  });
+  const addresses = new Session(
+    {
+      monitor: new SavedAddresses(context, log),
+      intervalMs: settings.pollIntervalMs,
+    },
+    FEATURES,
+  );
   sessions.showAddresses(addresses);
   const logs = new PerSession(sessions, ({ monitor }) => new NodeLogs(engineLogs(monitor), log));
   const logsOfPods = new NodeLogs(podLogs(addresses.monitor), log);
@@ -96,6 +100,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   context.environmentVariableCollection.persistent = false;
   const commandContext = contextOn(sessions.main, {
     sessions,
+    features: FEATURES,
     log,
     migrations,
     locks,
@@ -166,7 +171,7 @@ export function createSessions(
   migrations: Migrations,
 ): EngineSessions {
   const sessions: EngineSessions = new EngineSessions((asked) => {
-    const monitor: EngineMonitor = new EngineMonitor({
+    const monitor: EngineMonitor = createMonitor({
       endpoint: () => endpointToConnect(asked),
       chosenEndpoint: () => engineEndpoint(asked),
       log,
@@ -177,7 +182,7 @@ export function createSessions(
       beside: () => sessions.all.map((one) => one.monitor).filter((one) => one !== monitor),
     });
     const isMoving = (id: string) => migrations.of(id) !== undefined;
-    return new EngineSession({ asked, monitor, intervalMs: settings.pollIntervalMs, isMoving });
+    return new EngineSession({ asked, monitor, intervalMs: settings.pollIntervalMs, isMoving }, FEATURES);
   });
   sessions.fit(settings.enginesBeside());
   return sessions;

@@ -4,12 +4,13 @@ import { areConnectedPrograms } from './domain/clients/programs/program-guards';
 import type { ConnectedProgram } from './domain/clients/programs/program-identity';
 import type { ShownStart } from './domain/compose/next-start';
 import { type ConsoleNews, isConsoleEntry } from './domain/console/entry';
-import type { ClientAccess } from './domain/diagnosis/client-access/client-access';
-import type { FailoverCondition } from './domain/diagnosis/findings/outlook/failover-outlook';
 import type { OutagePeriod } from './domain/diagnosis/history/outage-log';
 import type { HistoryData } from './domain/diagnosis/history/replication-history';
 import { isTimelineEntry, type TimelineChange, type TimelineEntry } from './domain/diagnosis/timeline/entry';
+import type { ClientAccess } from './domain/model/observed/client-access';
+import type { FailoverCondition } from './domain/model/rules/examination';
 import type { Finding } from './domain/model/rules/rule';
+import { areMoves, type Move } from './domain/model/slots/move';
 import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './domain/model/snapshot';
 import type { Text } from './domain/model/text';
 import { isRecord } from './domain/model/util/json';
@@ -18,7 +19,6 @@ import type {
   MigrationProgress,
   MoveMethod,
 } from './domain/topologies/migration/migration-progress';
-import { areMoves, type Move } from './domain/topologies/migration/moves';
 
 /** Actions on a running or interrupted migration; each is also a command. */
 const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;

@@ -5,7 +5,7 @@ import {
   isStopped,
   topologyCapabilities,
 } from '../src/domain/model/capabilities';
-import { currentStep, isBeingWired } from '../src/domain/model/exercise/progress';
+import { currentStep, isBeingWired } from '../src/domain/model/exercise-steps';
 import { needsRepair } from '../src/domain/model/health/topology-health';
 import { repairableFindings } from '../src/domain/model/rules/rule';
 import { isReadOnly } from '../src/domain/model/sources';

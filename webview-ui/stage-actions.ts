@@ -1,4 +1,4 @@
-import { currentStep } from '../src/domain/model/exercise/progress';
+import { currentStep } from '../src/domain/model/exercise-steps';
 import { isReadOnly } from '../src/domain/model/sources';
 import { type Child, el } from './rendering/elements';
 import type { Scene } from './state/scene';

@@ -6,7 +6,8 @@ import type { OperationContext } from '../../src/domain/model/operation-context'
 import type { TopologySnapshot } from '../../src/domain/model/snapshot';
 import { defaultSpec } from '../../src/domain/model/spec';
 import { containerOf, observedRole } from '../../src/domain/model/topology';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
+import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/removal/remove-topology';
@@ -36,7 +37,7 @@ export const healthySampleRow = new RegExp(`^${NAME}\\b.*2 of 2 replicas in sync
 
 /** Runs an action with a monitor of the engine that `docker` uses. */
 async function withLab<T>(act: (monitor: EngineMonitor) => Promise<T>): Promise<T> {
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

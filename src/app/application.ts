@@ -1,11 +1,47 @@
+import type { NextStart } from '../domain/compose/next-start';
 import type { Log } from '../domain/model/log';
+import type { OperationContext } from '../domain/model/operation-context';
+import type { Examination } from '../domain/model/rules/examination';
+import type { Finding } from '../domain/model/rules/rule';
+import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import type { Text } from '../domain/model/text';
-import type { Diagnostics } from '../monitor/diagnostics';
+import type { Diagnoser } from '../monitor/diagnoser';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { EngineSession, EngineSessions } from '../monitor/engine-sessions';
+import type { EngineSessions } from '../monitor/engine-sessions';
 import type { Timelines } from '../monitor/timelines';
-import { Migrations } from '../operations/migration/running-migrations';
-import { TopologyLocks } from './locks/topology-locks';
+import type { Migrations } from '../operations/migration/running-migrations';
+import type { TopologyLocks } from './locks/topology-locks';
+
+/** What use cases need of folders that they may not import. src/features.ts hands it in. */
+export interface Features {
+  /** Runs an operation that may interrupt the user's programs, and adds what it meant for them to the timeline. */
+  observePrograms<T>(
+    app: Application,
+    topology: TopologySnapshot,
+    cause: Text,
+    operation: OperationContext,
+    act: () => Promise<T>,
+    options?: { readonly slotsMove?: boolean },
+  ): Promise<T>;
+  /** The names of the user's programs that are connected to these nodes. */
+  programNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
+  /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
+  undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
+  /** Runs Docker's `verb` through `act`, and records it for the nodes that belong to an exercise. */
+  recordAction<T>(
+    monitor: EngineMonitor,
+    verb: string,
+    chosen: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
+    act: () => Promise<T>,
+  ): Promise<T>;
+  /** What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. */
+  nextStartOf(
+    app: Application,
+    examination: Examination,
+    repaired: readonly Finding[],
+    ignoredRules?: readonly string[],
+  ): Promise<NextStart | undefined>;
+}
 
 /** Everything the use cases need on one engine. The editor, the API and the assistant tools share it. */
 export interface Application {
@@ -16,13 +52,14 @@ export interface Application {
    * The application for the engine that hosts the row, topology or node with this id; this one if the id is unknown.
    */
   at(id: unknown): Application;
+  readonly features: Features;
   readonly log: Log;
   /** Records what operations did. */
   readonly timeline: Timelines;
   /** Slot migrations running in this process. */
   readonly migrations: Migrations;
   /** Findings of the topologies being watched. */
-  readonly diagnostics: Diagnostics;
+  readonly diagnostics: Diagnoser;
   readonly locks: TopologyLocks;
   /** The extension's version. */
   readonly version: string;
@@ -37,40 +74,4 @@ export interface Application {
 /** An application that must be closed, or the process would not exit. */
 export interface ClosableApplication extends Application {
   close(): Promise<void>;
-}
-
-/**
- * An application without an editor, on a single engine.
- * @param place how other windows and processes refer to this one
- */
-export function applicationOn(
-  monitor: EngineMonitor,
-  place: string,
-  version: string,
-  notify: Application['notify'] = () => {},
-): ClosableApplication {
-  const migrations = new Migrations();
-  const locks = new TopologyLocks(() => place);
-  const isMoving = (id: string) => migrations.of(id) !== undefined;
-  const session = new EngineSession({ asked: undefined, monitor, intervalMs: () => 1000, isMoving });
-  const sessions = new EngineSessions(() => session);
-  const { timeline, diagnostics } = session;
-  const app: ClosableApplication = {
-    monitor,
-    sessions,
-    log: monitor.log,
-    timeline,
-    migrations,
-    diagnostics,
-    locks,
-    version,
-    at: () => app,
-    notify,
-    blockBudgetMs: () => 20,
-    async close() {
-      await Promise.all([locks.release(), session.flush()]);
-      sessions.dispose();
-    },
-  };
-  return app;
 }

@@ -2,7 +2,6 @@
 // into many small files.
 
 export { imageForSources } from '../operations/backup/image-for-sources';
-export { undoInterruptedDrill } from '../operations/drill/undo-interrupted-drill';
 export { endLeftLockouts } from '../operations/lockout/admit-clients';
 export { findData, importData } from './backup/backup';
 export { runOperation } from './run-operation';

@@ -1,13 +1,8 @@
-import {
-  accessStatement,
-  CLIENT_PLACES,
-  type ClientAccess,
-  type Verdict,
-} from '../domain/diagnosis/client-access/client-access';
-import type { Gap } from '../domain/diagnosis/findings/inputs';
-import type { FailoverCondition } from '../domain/diagnosis/findings/outlook/failover-outlook';
+import { accessStatement } from '../domain/diagnosis/client-access/client-access';
 import { findingKind, findingName } from '../domain/diagnosis/repair/finding-name';
 import { topologyHealth } from '../domain/model/health/topology-health';
+import { CLIENT_PLACES, type ClientAccess, type Verdict } from '../domain/model/observed/client-access';
+import type { FailoverCondition, Gap } from '../domain/model/rules/examination';
 import { repairText } from '../domain/model/rules/repair-text';
 import type { Finding } from '../domain/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';

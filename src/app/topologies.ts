@@ -1,3 +1,4 @@
+import type { InterruptedDrill } from '../domain/clients/drill/interrupted-drill';
 import { Failure } from '../domain/model/failure';
 import { nodesNamed } from '../domain/model/node-names';
 import type { OperationContext } from '../domain/model/operation-context';
@@ -7,7 +8,6 @@ import type { TopologyLocation } from '../monitor/engine-sessions';
 import { refreshAll, topologyNamed } from '../monitor/lookup';
 import type { Application } from './application';
 import { admitLockedOutClients } from './backup/left-lockouts';
-import { undoInterruptedDrills } from './drill/interrupted-drills';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
 export async function listTopologies({ sessions }: Application): Promise<readonly TopologyLocation[]> {
@@ -39,7 +39,7 @@ export async function openTopology(
 ): Promise<TopologySnapshot> {
   const id = await locate(app, wanted);
   await admitLockedOutClients(app.at(id), id, onNote);
-  for (const note of await undoInterruptedDrills(app.at(id), id, operation)) onNote(note);
+  for (const note of await app.features.undoInterruptedDrills(app.at(id), id, operation)) onNote(note);
   return queryTopology(app, id);
 }
 
@@ -164,3 +164,19 @@ export function unknownTopology(sessions: Application['sessions'], wanted: strin
     })
   );
 }
+
+export function drillsOf(
+  { monitor: { store } }: Application,
+  topologyId: string,
+): [InterruptedDrill, string][] {
+  return store.interruptedDrills.flatMap((drill) => {
+    const found = store.findNode(drill.node);
+    return found?.topology.id === topologyId ? [[drill, found.node.name]] : [];
+  });
+}
+
+/** One sentence for each drill on a topology whose process died, for callers that must not change anything. */
+export const interruptedDrillNotes = (app: Application, topologyId: string): Text[] =>
+  drillsOf(app, topologyId).map(([, node]) =>
+    text('A failure drill on {0} was interrupted, and its fault has not been undone.', node),
+  );

@@ -1,13 +1,13 @@
 import { homedir, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../../package.json';
-import { type Application, applicationOn, type ClosableApplication } from '../app/application';
+import type { Application, ClosableApplication } from '../app/application';
 import { withLogFile } from '../app/log-file';
 import { builtInFolder, removeBuiltInEngine, startBuiltInEngine } from '../docker/connection/built-in-engine';
 import { BUILT_IN, type Endpoint, presentSockets, resolveEndpoint } from '../docker/connection/endpoint';
 import { USUAL_CONTAINERS } from '../docker/containers/containers';
 import type { Log } from '../domain/model/log';
-import { EngineMonitor } from '../monitor/engine-monitor';
+import { applicationOn, createMonitor } from '../features';
 
 export { version };
 
@@ -31,7 +31,7 @@ export interface EngineOptions {
 export function createApplication(options: EngineOptions, shown: Log): ClosableApplication {
   const log = withLogFile(shown);
   const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => findEndpoint(options, log),
     chosenEndpoint: () => findEndpoint({ ...options, startsEngine: false }, log),
     log,

@@ -3,9 +3,14 @@ import type { Command } from 'commander';
 import type { Application } from '../app/application';
 import { unlockTopology } from '../app/discovery/enter-password';
 import { nameMembers, recallMembers } from '../app/discovery/name-members';
-import { interruptedDrillNotes } from '../app/drill/interrupted-drills';
 import { loadedTopology } from '../app/loaded-topology';
-import { NodeInsteadOfTopology, openTopology, readTopology, StoppedContainer } from '../app/topologies';
+import {
+  interruptedDrillNotes,
+  NodeInsteadOfTopology,
+  openTopology,
+  readTopology,
+  StoppedContainer,
+} from '../app/topologies';
 import { isUrl } from '../domain/model/addresses/server-url';
 import { assertPossible, concernOf } from '../domain/model/conditions';
 import { Failure } from '../domain/model/failure';

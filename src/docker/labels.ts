@@ -1,8 +1,8 @@
+import type { Backup, BackupShard } from '../domain/model/backup';
 import { containsPassword } from '../domain/model/mask';
 import type { IntendedRole } from '../domain/model/snapshot';
 import { APP_RIGHTS, type Shape, type Spec } from '../domain/model/spec';
 import { isRecord, parseJson } from '../domain/model/util/json';
-import type { Backup, BackupShard } from '../domain/topologies/backup/backup';
 import {
   extraConfigProblem,
   imageProblem,

@@ -1,5 +1,5 @@
-import type { ClientAccess } from '../domain/diagnosis/client-access/client-access';
 import { errorMessage } from '../domain/model/failure';
+import type { ClientAccess } from '../domain/model/observed/client-access';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import type { TopologySource } from './topology-source';
 

@@ -1,10 +1,9 @@
 import { BUILT_IN } from '../docker/connection/endpoint';
 import type { Engine } from '../docker/engine';
+import { CA_CERTIFICATE, DATA_DIR } from '../domain/model/config/node-paths';
 import type { ClientEvidence, Settings } from '../domain/model/observed/evidence';
 import type { NodeSnapshot } from '../domain/model/snapshot';
 import { containerOf } from '../domain/model/topology';
-import { DATA_DIR } from '../domain/topologies/create/plan-topology';
-import { CA_CERTIFICATE } from '../domain/topologies/create/tls';
 import type { Target } from '../redis/dial';
 import { type TlsFilePaths, tlsWords } from './discovery/configuration';
 import { readStartup } from './discovery/startup';

@@ -1,7 +1,5 @@
 import { hostname } from 'node:os';
-import type { ClientAccess } from '../domain/diagnosis/client-access/client-access';
 import {
-  type Arrival,
   type ClientWalk,
   clusterRedirections,
   type Redirection,
@@ -11,8 +9,9 @@ import {
 import { judgeAccess } from '../domain/diagnosis/client-access/judge-access';
 import { type Place, placeName } from '../domain/model/addresses/server-url';
 import { isStopped } from '../domain/model/capabilities';
-import { isBeingWired } from '../domain/model/exercise/progress';
+import { isBeingWired } from '../domain/model/exercise-steps';
 import { errorMessage } from '../domain/model/failure';
+import type { Arrival, ClientAccess } from '../domain/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { text } from '../domain/model/text';
 import { hostOf } from '../domain/model/topology';

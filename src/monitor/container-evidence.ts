@@ -5,14 +5,14 @@ import { bundledModulesOf } from '../docker/containers/start-server';
 import type { Engine } from '../docker/engine';
 import { readFile, readPlainFile } from '../docker/files/files';
 import { bundledLines } from '../domain/model/config/bundled-modules';
+import { CA_CERTIFICATE, DATA_DIR } from '../domain/model/config/node-paths';
 import type {
   CertificateEvidence,
   ContainerEvidence,
   ModulesEvidence,
   NetworkEvidence,
 } from '../domain/model/observed/evidence';
-import { DATA_DIR } from '../domain/topologies/create/plan-topology';
-import { CA_CERTIFICATE, NODE_CERTIFICATE } from '../domain/topologies/create/tls';
+import { NODE_CERTIFICATE } from '../domain/topologies/create/tls';
 import type { PortHolder } from './evidence-round';
 import { mountsOf } from './mount-evidence';
 

@@ -1,6 +1,7 @@
 import type { Engine } from '../docker/engine';
 import { readFile } from '../docker/files/files';
-import { directivesIn, sentinelLines } from '../domain/model/config/directives';
+import { directivesIn, passwordIn, sentinelLines } from '../domain/model/config/directives';
+import { CA_CERTIFICATE, DATA_DIR, SENTINEL_CONF } from '../domain/model/config/node-paths';
 import { Failure } from '../domain/model/failure';
 import { type Login, loginAs, ownLogin, type Secrets } from '../domain/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
@@ -9,18 +10,15 @@ import { text } from '../domain/model/text';
 import { containerOf, hasContainer } from '../domain/model/topology';
 import { getOrCreate } from '../domain/model/util/cache';
 import { readUsersFile, USERS_FILE } from '../domain/topologies/create/acl';
-import { DATA_DIR, SENTINEL_CONF } from '../domain/topologies/create/plan-topology';
-import { passwordIn } from '../domain/topologies/create/server-config';
-import { CA_CERTIFICATE } from '../domain/topologies/create/tls';
 import { rememberPasswords } from '../known-passwords';
 import type { TlsIdentity } from '../redis/tls';
-import type { Discovery } from './discovery/discovery';
+import type { Discoverer } from './discoverer';
 import type { Store } from './store';
 
 interface CredentialsOptions {
   readonly store: Store;
   /** Knows the logins of discovered servers. */
-  readonly discovery: Discovery;
+  readonly discovery: Discoverer;
   /** Returns the connected engine. @throws Failure */
   readonly connect: () => Promise<Engine>;
 }

@@ -3,16 +3,15 @@ import { listAllContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { readSentinelPauses } from '../docker/records/sentinel-pauses';
 import { readTakeDownRecords } from '../docker/records/take-down-records';
-import type { ClientAccess } from '../domain/diagnosis/client-access/client-access';
 import type { FirstSeen } from '../domain/diagnosis/findings/evaluate-rules';
-import type { Gap } from '../domain/diagnosis/findings/inputs';
-import type { FailoverCondition } from '../domain/diagnosis/findings/outlook/failover-outlook';
 import { hasSlowNodes, isSlow } from '../domain/model/answers/slow-nodes';
 import { errorMessage, throwIfCancelled } from '../domain/model/failure';
 import { isSilent } from '../domain/model/health/node-health';
 import { asShown, shownState } from '../domain/model/health/shown-state';
 import type { Log } from '../domain/model/log';
+import type { ClientAccess } from '../domain/model/observed/client-access';
 import type { NodeEvidence } from '../domain/model/observed/evidence';
+import type { Examination, FailoverCondition } from '../domain/model/rules/examination';
 import type { Finding, Rule } from '../domain/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { homeOf, isReadOnly, runnerOf } from '../domain/model/sources';
@@ -23,6 +22,7 @@ import { deepEqual } from '../domain/model/util/deep-equal';
 import { Emitter } from '../domain/model/util/emitter';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
+import type { Diagnoser } from './diagnoser';
 import { roundMs } from './polling';
 import type { Store } from './store';
 
@@ -87,22 +87,12 @@ interface TopologyDiagnostics {
   conditions?: readonly FailoverCondition[];
 }
 
-/** A topology with its evidence, and everything that is wrong with it. */
-export interface Examination {
-  readonly topology: TopologySnapshot;
-  readonly findings: readonly Finding[];
-  /** What could not be checked. */
-  readonly gaps?: readonly Gap[];
-  readonly conditions?: readonly FailoverCondition[];
-}
-
 /** Findings for the topologies being viewed. Queries the nodes sparingly, and not at all while no one is looking. */
-export class Diagnostics {
+export class Diagnostics implements Diagnoser {
   readonly #source: DiagnosticsSource;
   readonly #isMoving: (topologyId: string) => boolean;
   readonly #cases = new Map<string, TopologyDiagnostics>();
   readonly #changed = new Emitter<string>();
-  /** Reports the id of a topology whose findings changed. */
   readonly onChange = this.#changed.subscribe;
   readonly #timer: NodeJS.Timeout;
   readonly #unsubscribe: () => void;
@@ -119,28 +109,23 @@ export class Diagnostics {
     });
   }
 
-  /** A topology's findings, most severe first. Empty if it has not been evaluated. */
   of(topologyId: string): readonly Finding[] {
     return this.#cases.get(topologyId)?.findings ?? NONE;
   }
 
-  /** One line on what the last evaluation could not check; undefined if it had all it needs. */
   notChecked(topologyId: string): Text | undefined {
     return this.#cases.get(topologyId)?.notChecked;
   }
 
-  /** Whether it could fail over, as of the last evaluation. */
   conditions(topologyId: string): readonly FailoverCondition[] {
     return this.#cases.get(topologyId)?.conditions ?? [];
   }
 
-  /** The topology with the evidence behind its findings, which repairs are planned from. */
   examined(topologyId: string): TopologySnapshot | undefined {
     const topology = this.#source.store.get(topologyId);
     return topology && this.#withEvidence(topology);
   }
 
-  /** Gathers evidence and evaluates it now, whether or not the topology is being viewed. */
   async examine(topologyId: string): Promise<readonly Finding[]> {
     const topology = this.#source.store.get(topologyId);
     if (!topology) return NONE;
@@ -151,11 +136,6 @@ export class Diagnostics {
     return this.#judge(topologyId);
   }
 
-  /**
-   * Finds all problems of a topology that nobody has been watching. Takes more samples while one cannot tell whether
-   * something will pass.
-   * @throws Failure, Cancelled
-   */
   async diagnose(topologyId: string, signal?: AbortSignal): Promise<Examination | undefined> {
     const { now } = this.#source;
     const rules = await this.#load();
@@ -184,7 +164,6 @@ export class Diagnostics {
     }
   }
 
-  /** Tries what a client on this machine would. @returns the verdict, given the topology with its evidence */
   async walkAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined> {
     const { accessAfter, walkAsClient } = await this.#load();
     const topology = this.#source.store.get(topologyId);

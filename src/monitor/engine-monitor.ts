@@ -16,14 +16,15 @@ import type { NodeConnection } from '../redis/connection';
 import { Connections } from '../redis/connection-pool';
 import type { Target } from '../redis/dial';
 import { Credentials } from './credentials';
-import { Discovery, type DiscoverySettings } from './discovery/discovery';
-import { NO_SECRETS, type SecretStore } from './discovery/saved-logins';
+import type { Discoverer, DiscoveryOptions, DiscoverySettings } from './discoverer';
+import { NO_SECRETS, type SecretStore } from './discoverer';
 import { EngineConnection } from './engine-connection';
 import { Listing } from './listing';
 import { OtherOperations } from './other-operations';
 import { Polling } from './polling';
 import type { Provisioner } from './roles';
 import { connectionKey, serverTarget } from './server-target';
+import type { AdvanceExercise } from './store';
 import { Store } from './store';
 
 /** How often to list everything again in case an event was lost, ms. */
@@ -31,7 +32,7 @@ const SAFETY_MS = 60_000;
 
 /** An engine and everything on it: connects, watches events, polls nodes, and keeps the store current. */
 export class EngineMonitor implements Provisioner {
-  readonly store = new Store();
+  readonly store: Store;
   readonly log: Log;
   readonly now: () => number;
   /** The user's settings for every container created. */
@@ -48,7 +49,7 @@ export class EngineMonitor implements Provisioner {
   readonly #listing: Listing;
   readonly #others: OtherOperations;
   /** Topologies that this extension did not create. */
-  readonly discovery: Discovery;
+  readonly discovery: Discoverer;
   /** The logins and certificates for the engine's servers. */
   readonly credentials: Credentials;
   readonly #events = new Emitter<EngineEvent>();
@@ -56,7 +57,8 @@ export class EngineMonitor implements Provisioner {
   #creationsSettled: Promise<void> | undefined;
   #safety: NodeJS.Timeout | undefined;
 
-  constructor(options: EngineMonitorOptions) {
+  constructor(options: EngineMonitorOptions, features: MonitorFeatures) {
+    this.store = new Store(features.advanceExercise);
     this.#beside = options.beside ?? (() => []);
     this.hasEngine = async () => hasEngineAt(await (options.chosenEndpoint ?? options.endpoint)());
     this.log = options.log;
@@ -70,7 +72,7 @@ export class EngineMonitor implements Provisioner {
       onFoundAnswer: (node, answer) => this.discovery.took(node, answer),
       onSilence: (node) => this.#onSilence(node),
     });
-    this.discovery = new Discovery({
+    this.discovery = features.createDiscoverer({
       connections: this.#connections,
       secrets: options.secrets ?? NO_SECRETS,
       settings: options.discovery ?? (() => NO_DISCOVERY),
@@ -338,6 +340,12 @@ export class EngineMonitor implements Provisioner {
     this.#events.emit(event);
     this.#listing.hear(event);
   }
+}
+
+/** What a monitor needs of the features. src/features.ts hands it in. */
+export interface MonitorFeatures {
+  createDiscoverer(options: DiscoveryOptions): Discoverer;
+  readonly advanceExercise: AdvanceExercise;
 }
 
 export interface EngineMonitorOptions {

@@ -1,14 +1,18 @@
 import type { TopologySnapshot } from '../domain/model/snapshot';
-import type { AddressMonitor } from './addresses/address-monitor';
-import { Diagnostics } from './diagnostics';
+import type { Diagnoser } from './diagnoser';
 import type { EngineMonitor } from './engine-monitor';
-import { ExerciseVolumes } from './exercise-volumes';
-import { finishExercises } from './finish-exercises';
 import { ReplicationHistory } from './replication-history';
 import type { StoreChange } from './store';
 import { TimelineVolumes } from './timeline-volumes';
 import { Timelines } from './timelines';
 import type { TopologySource } from './topology-source';
+
+/** What a session needs of the features. src/features.ts hands it in. */
+export interface SessionFeatures {
+  createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
+  /** Ticks the last step of each exercise, and writes the progress to the engine. */
+  keepExercises(monitor: EngineMonitor, diagnostics: Diagnoser): Ending & { flush(): Promise<void> };
+}
 
 interface SessionOptions<Source> {
   readonly monitor: Source;
@@ -23,13 +27,13 @@ export class Session<Source extends TopologySource = TopologySource> {
   readonly monitor: Source;
   readonly history: ReplicationHistory;
   readonly timeline: Timelines;
-  readonly diagnostics: Diagnostics;
+  readonly diagnostics: Diagnoser;
 
-  constructor({ monitor, intervalMs, isMoving }: SessionOptions<Source>) {
+  constructor({ monitor, intervalMs, isMoving }: SessionOptions<Source>, features: SessionFeatures) {
     this.monitor = monitor;
     this.history = new ReplicationHistory(monitor.store, monitor.now, intervalMs);
     this.timeline = new Timelines(monitor);
-    this.diagnostics = new Diagnostics(monitor, isMoving);
+    this.diagnostics = features.createDiagnoser(monitor, isMoving);
   }
 
   dispose(): void {
@@ -54,16 +58,14 @@ export class EngineSession extends Session<EngineMonitor> {
   readonly id: string;
   readonly asked: string | undefined;
   readonly #timelineVolumes: TimelineVolumes;
-  readonly #exerciseVolumes: ExerciseVolumes;
-  readonly #stopFinishing: () => void;
+  readonly #exercises: ReturnType<SessionFeatures['keepExercises']>;
 
-  constructor(options: EngineSessionOptions) {
-    super(options);
+  constructor(options: EngineSessionOptions, features: SessionFeatures) {
+    super(options, features);
     this.id = `engine:${options.asked ?? ''}`;
     this.asked = options.asked;
     this.#timelineVolumes = new TimelineVolumes(this.monitor, this.timeline);
-    this.#exerciseVolumes = new ExerciseVolumes(this.monitor);
-    this.#stopFinishing = finishExercises(this.monitor, this.diagnostics);
+    this.#exercises = features.keepExercises(this.monitor, this.diagnostics);
   }
 
   /** The engine's display name, or the requested context or address until it is known. */
@@ -75,13 +77,12 @@ export class EngineSession extends Session<EngineMonitor> {
   /** Writes the timelines and the progress of exercises to the engine. Call before the process ends. */
   async flush(): Promise<void> {
     await this.timeline.dated();
-    await Promise.all([this.#timelineVolumes.flush(), this.#exerciseVolumes.flush()]);
+    await Promise.all([this.#timelineVolumes.flush(), this.#exercises.flush()]);
   }
 
   override dispose(): void {
     this.#timelineVolumes.dispose();
-    this.#exerciseVolumes.dispose();
-    this.#stopFinishing();
+    this.#exercises.dispose();
     super.dispose();
   }
 }
@@ -106,7 +107,7 @@ export class EngineSessions {
   readonly #make: (asked: string | undefined) => EngineSession;
   readonly #attached = new Set<Attachment>();
   #all: readonly EngineSession[];
-  #addresses: Session<AddressMonitor> | undefined;
+  #addresses: Session | undefined;
 
   /** @param make creates a session for a context or address, or for the current engine if undefined */
   constructor(make: (asked: string | undefined) => EngineSession) {
@@ -119,7 +120,7 @@ export class EngineSessions {
   }
 
   /** The servers that are watched by address. They are not among {@link all}: nothing can be created or changed there. */
-  get addresses(): Session<AddressMonitor> | undefined {
+  get addresses(): Session | undefined {
     return this.#addresses;
   }
 
@@ -128,7 +129,7 @@ export class EngineSessions {
     return this.#addresses ? [...this.#all, this.#addresses] : this.#all;
   }
 
-  showAddresses(session: Session<AddressMonitor>): void {
+  showAddresses(session: Session): void {
     this.#addresses = session;
     for (const one of this.#attached) this.#attach(one);
   }
@@ -214,7 +215,7 @@ export class EngineSessions {
   }
 
   /** The session of the servers that are watched by address or in Kubernetes, if the topology or node with this id is among them. */
-  byAddress(id: unknown): Session<AddressMonitor> | undefined {
+  byAddress(id: unknown): Session | undefined {
     return typeof id === 'string' && /^(address|kubernetes):/.test(id) ? this.#addresses : undefined;
   }
 

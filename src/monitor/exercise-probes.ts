@@ -1,13 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../docker/containers/logs';
 import { readFile } from '../docker/files/files';
-import { decode, joinWords, splitLine } from '../domain/console/command-line';
+import { joinWords, splitLine } from '../domain/console/command-line';
 import { type ConsoleEntry, hasWorked } from '../domain/console/entry';
 import { maskLine, maskReply } from '../domain/console/hide-passwords';
 import { printReply } from '../domain/console/print-reply';
 import { type EvidenceId, REPLICATION_FIELDS } from '../domain/model/exercise/evidence';
-import { MASTER_NAME, mastersOf, sentinelNodes } from '../domain/model/exercise/nodes';
+import { mastersOf, sentinelNodes } from '../domain/model/exercise/nodes';
+import { MASTER_NAME } from '../domain/model/exercise-steps';
 import { existing } from '../domain/model/failure';
+import { decode } from '../domain/model/parse/typed-command';
 import { keySlot } from '../domain/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { containerOf, dataNodes, observedRole, ownSlots } from '../domain/model/topology';

@@ -1,88 +1,15 @@
-import type { ContainerRow } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
-import { LABEL, writeTopologyLabels } from '../docker/labels';
-import { createVolume, listTopologyVolumes, type VolumeRow } from '../docker/volumes/volumes';
-import { EXERCISE_ORDER, STEPS } from '../domain/model/exercise/progress';
+import { LABEL } from '../docker/labels';
+import { listTopologyVolumes } from '../docker/volumes/volumes';
+import { EXERCISE_ORDER } from '../domain/model/exercise-steps';
 import { errorMessage } from '../domain/model/failure';
 import type { ExerciseProgress, TopologySnapshot } from '../domain/model/snapshot';
-import type { Shape } from '../domain/model/spec';
-import { isRecord, parseJson } from '../domain/model/util/json';
-import type { ExerciseRecord, Store } from './store';
+import type { Diagnoser } from './diagnoser';
+import { parseRecord, writeExercise } from './exercise-records';
+import { finishExercises } from './finish-exercises';
+import type { Store } from './store';
+import type { TopologySource } from './topology-source';
 import { flushTranscripts, type Monitor } from './transcript';
-
-/**
- * Records progress in the label of an empty volume, which is removed with the topology. Labels cannot change, so each
- * record has its own volume. The furthest one counts, and of those the latest, so windows need no lock.
- * @throws Failure
- */
-export function writeExercise(
-  engine: Engine,
-  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
-  record: ExerciseRecord,
-): Promise<void> {
-  const value = record === 'ended' ? record : `${record.shape}-${record.done}`;
-  const nodes = record === 'ended' ? {} : (record.copiedKeys ?? {});
-  const copies = Object.keys(nodes).length > 0 ? { at: Date.now(), nodes } : undefined;
-  return createVolume(engine, {
-    name: `${name}-${id.slice(0, 8)}-${value}${copies ? `-${copies.at}` : ''}`,
-    labels: {
-      ...writeTopologyLabels({ topology: id, name }),
-      [LABEL.exercise]: value,
-      ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
-    },
-  });
-}
-
-interface Copies {
-  /** ms since 1970. */
-  readonly at: number;
-  readonly nodes: ExerciseProgress['copiedKeys'];
-}
-
-/** Releases up to 1.8 wrote none. */
-function parseCopies(json: string | undefined): Copies {
-  const value = parseJson(json);
-  const { at, nodes } = isRecord(value) ? value : {};
-  const isValid =
-    typeof at === 'number' &&
-    isRecord(nodes) &&
-    Object.values(nodes).every(
-      (one) => isRecord(one) && typeof one.count === 'number' && typeof one.history === 'string',
-    );
-  return isValid ? { at, nodes: nodes as Copies['nodes'] } : { at: 0, nodes: undefined };
-}
-
-/** Anyone can write labels, so an invalid one yields undefined. */
-function parseRecord(value = ''): ExerciseRecord | undefined {
-  if (value === 'ended') return value;
-  const match = /^(replication|sentinel|cluster)-(\d+)$/.exec(value);
-  if (!match) return undefined;
-  const shape = match[1] as Shape;
-  return { shape, done: Math.min(Number(match[2]), STEPS[shape].length) };
-}
-
-/** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
-export async function readExercises(
-  listVolumes: () => Promise<readonly VolumeRow[]>,
-  store: Store,
-  rows: readonly ContainerRow[],
-): Promise<void> {
-  const known = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
-  if (known.every((topology) => topology && !topology.exercise)) return;
-  const volumes = (await listVolumes()).map(({ labels }) => ({
-    labels,
-    ...parseCopies(labels[LABEL.copiedKeys]),
-  }));
-  // Of the records of one step, the store keeps the first.
-  for (const { labels, nodes } of volumes.sort((a, b) => b.at - a.at)) {
-    const record = parseRecord(labels[LABEL.exercise]);
-    if (record)
-      store.setExercise(
-        labels[LABEL.topology] ?? '',
-        record === 'ended' ? record : { ...record, copiedKeys: nodes },
-      );
-  }
-}
 
 export interface Exercise {
   readonly topology: TopologySnapshot;
@@ -119,9 +46,9 @@ export class ExerciseVolumes {
   #writing: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
-  constructor(monitor: Monitor) {
+  constructor(monitor: Monitor & TopologySource, diagnostics: Diagnoser) {
     this.#monitor = monitor;
-    this.dispose = monitor.store.onProgress((id) => {
+    const stopWriting = monitor.store.onProgress((id) => {
       const topology = monitor.store.get(id);
       this.#writing = this.#writing
         .then(async () => {
@@ -131,6 +58,11 @@ export class ExerciseVolumes {
         })
         .catch((error: unknown) => monitor.log.warn(`progress of an exercise: ${errorMessage(error)}`));
     });
+    const stopFinishing = finishExercises(monitor, diagnostics);
+    this.dispose = () => {
+      stopWriting();
+      stopFinishing();
+    };
   }
 
   /** Resolves when everything is written. */

@@ -1,7 +1,7 @@
 import { awaitsDiagnosis } from '../domain/model/exercise/progress';
 import { errorMessage } from '../domain/model/failure';
 import { seriousIn } from '../domain/model/health/topology-health';
-import type { Diagnostics } from './diagnostics';
+import type { Diagnoser } from './diagnoser';
 import type { TopologySource } from './topology-source';
 
 /** The pause between diagnoses while a finding keeps the last step open, ms. */
@@ -11,14 +11,17 @@ const PAUSE_MS = 2000;
  * Ticks the last step of an exercise when a fresh diagnosis finds no problem.
  * @returns a function that stops this
  */
-export function finishExercises({ store, log, now }: TopologySource, diagnostics: Diagnostics): () => void {
+export function finishExercises({ store, log, now }: TopologySource, diagnostics: Diagnoser): () => void {
   const notBefore = new Map<string, number>();
   const stopped = new AbortController();
   const diagnose = async (id: string): Promise<void> => {
     notBefore.set(id, Number.POSITIVE_INFINITY);
     try {
       const result = await diagnostics.diagnose(id, stopped.signal);
-      if (result && seriousIn(result.findings).length === 0) store.finishExercise(id);
+      // The servers may have left the step's state meanwhile.
+      const latest = store.get(id);
+      if (result && seriousIn(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
+        store.finishExercise(id);
     } catch (error) {
       if (!stopped.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
     } finally {

@@ -22,9 +22,9 @@ import type { TopologySnapshot } from '../domain/model/snapshot';
 import type { AppliedRecord } from '../domain/topologies/apply/applied-record';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
-import type { Discovery } from './discovery/discovery';
+import type { Discoverer } from './discoverer';
 import { interruptedDrills, liveDrills } from './drill-containers';
-import { readExercises } from './exercise-volumes';
+import { readExercises } from './exercise-records';
 import { KnownRemains } from './known-remains';
 import type { Store } from './store';
 import { topologiesOf } from './topologies-from-labels';
@@ -35,7 +35,7 @@ interface ListingOptions {
   readonly log: Log;
   readonly now: () => number;
   /** Finds topologies that this extension did not create. */
-  readonly discovery: Discovery;
+  readonly discovery: Discoverer;
   /** Whether anything is being viewed. Only then are new containers examined. */
   readonly isLookedAt: () => boolean;
   /** Called each time the store has been updated with a new list. */

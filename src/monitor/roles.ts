@@ -10,7 +10,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import type { NodeConnection } from '../redis/connection';
 import type { Target } from '../redis/dial';
 import type { Credentials } from './credentials';
-import type { Discovery } from './discovery/discovery';
+import type { Discoverer } from './discoverer';
 import type { Store } from './store';
 
 /** Reads which topologies exist and how their nodes are doing. Needs no engine. */
@@ -68,7 +68,7 @@ export interface NodeControl extends ServerAccess, EngineAccess {
 
 /** Also creates containers, and tells the monitor about those that are not finished yet. */
 export interface Provisioner extends NodeControl {
-  readonly discovery: Pick<Discovery, 'copyLogin'>;
+  readonly discovery: Pick<Discoverer, 'copyLogin'>;
   /** The user's settings for every container created. */
   containerSettings(): ContainerSettings;
   /** Closes the shared connection to a node's server, so that the next one uses the current login. */

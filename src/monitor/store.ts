@@ -1,12 +1,14 @@
 import type { InterruptedDrill } from '../domain/clients/drill/interrupted-drill';
-import { advance, awaitsDiagnosis } from '../domain/model/exercise/progress';
+import type { Backup } from '../domain/model/backup';
 import type { Failure } from '../domain/model/failure';
 import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import type { Text } from '../domain/model/text';
 import { deepEqual } from '../domain/model/util/deep-equal';
 import { Emitter } from '../domain/model/util/emitter';
-import type { Backup } from '../domain/topologies/backup/backup';
 import { Activities } from './activities';
+
+/** Ticks the steps that the servers have reached. @returns the same object if nothing has changed */
+export type AdvanceExercise = (progress: ExerciseProgress, snapshot: TopologySnapshot) => ExerciseProgress;
 
 /** The state of the engine in use. `idle`: nothing has needed it yet. */
 export type EngineStatus =
@@ -46,6 +48,8 @@ export class Store {
     this.#topologies = new Map(this.#topologies).set(id, after);
     this.#changes.emit({ kind: 'topology', id, nodes: [] });
   });
+
+  constructor(private readonly advanceExercise: AdvanceExercise = (progress) => progress) {}
 
   get engine(): EngineStatus {
     return this.#engine;
@@ -162,17 +166,17 @@ export class Store {
     const byId = new Map(changed.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
     const after = { ...before, nodes, revision: before.revision + 1 };
-    const progress = before.exercise && advance(before.exercise, after);
+    const progress = before.exercise && this.advanceExercise(before.exercise, after);
     if (progress) this.#exercises.set(id, progress);
     this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
     if (progress !== before.exercise) this.#progressed.emit(id);
     this.#changes.emit({ kind: 'topology', id, nodes: [...byId.keys()] });
   }
 
-  /** Ticks the last step of an exercise, unless its servers have left that step's state meanwhile. */
+  /** Ticks the last step of an exercise. */
   finishExercise(id: string): void {
     const topology = this.#topologies.get(id);
-    if (!topology?.exercise || !awaitsDiagnosis(topology)) return;
+    if (!topology?.exercise) return;
     this.setExercise(id, { ...topology.exercise, done: topology.exercise.done + 1 });
     this.#progressed.emit(id);
   }

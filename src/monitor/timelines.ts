@@ -22,7 +22,7 @@ import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscript
 import { ServerClock } from './server-clock';
 import type { StoreChange } from './store';
 
-type Rules = typeof import('./diagnosis-rules');
+type Rules = typeof import('./timeline-rules');
 
 /** Where timelines get their data. */
 interface TimelineSource extends SentinelSource {
@@ -263,7 +263,7 @@ export class Timelines {
 
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
   #withRules(use: (rules: Rules) => void): void {
-    this.#rules ??= import('./diagnosis-rules');
+    this.#rules ??= import('./timeline-rules');
     this.#rules
       .then(use)
       .catch((error: unknown) => this.#source.log.warn(`activity: ${errorMessage(error)}`));

@@ -1,4 +1,5 @@
 import type { ContainerRow } from '../docker/containers/container-row';
+import { isDouble } from '../docker/containers/container-row';
 import type { NodeLabels, TopologyLabels } from '../docker/labels';
 import { isWorkLease } from '../docker/leases/work-lease';
 import { unaskedAnswer } from '../domain/model/answers/node-answers';
@@ -13,7 +14,6 @@ import type {
 } from '../domain/model/snapshot';
 import { nodeCount, type Shape, type Spec } from '../domain/model/spec';
 import { type AppliedRecord, recordedSpec } from '../domain/topologies/apply/applied-record';
-import { isDouble } from './discovery/discovery';
 import { type Gaps, missingNode } from './missing-parts';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };

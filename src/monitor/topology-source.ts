@@ -13,6 +13,10 @@ export interface TopologySource {
   attention(who: string, what: string | undefined): void;
   onAttention(listener: () => void): () => void;
   isLookedAt(topologyId: string): boolean;
+  /** Lists the topologies again without querying their nodes. */
+  relist(): Promise<void>;
+  /** Lists the topologies, and queries every node. */
+  refresh(): Promise<void>;
   /** Queries the nodes of one topology now. */
   askAll(topologyId: string): Promise<TopologySnapshot | undefined>;
   targetTo(nodeId: string): Target | undefined;

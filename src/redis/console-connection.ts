@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
-import { decode, hasOption, isCommand } from '../domain/console/command-line';
-import type { TypedReply } from '../domain/console/print-reply';
 import { Cancelled, Failure, throwIfCancelled } from '../domain/model/failure';
 import { OWN_CLIENT_NAME } from '../domain/model/parse/client-list';
+import type { TypedReply } from '../domain/model/parse/typed-command';
+import { decode, hasOption, isCommand } from '../domain/model/parse/typed-command';
 import { text } from '../domain/model/text';
 import { timeLimits } from '../time-limits';
 import type { Target } from './dial';

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
-import type { Arrival } from '../domain/diagnosis/client-access/client-route';
 import { isPlace, type Place } from '../domain/model/addresses/server-url';
 import { errorMessage, isError } from '../domain/model/failure';
+import type { Arrival } from '../domain/model/observed/client-access';
 import { startTimeout, timeLimits } from '../time-limits';
 import { dialTcp } from './dial';
 import { leadsTo } from './route-proofs';

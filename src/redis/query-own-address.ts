@@ -1,4 +1,4 @@
-import type { OwnAddress } from '../domain/diagnosis/grouping/sighting';
+import type { OwnAddress } from '../domain/model/addresses/node-address';
 import { type Place, parsePlace } from '../domain/model/addresses/server-url';
 import { parseInfo } from '../domain/model/parse/info';
 import type { NodeConnection } from './connection';

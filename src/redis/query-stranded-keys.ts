@@ -2,9 +2,9 @@ import { atLeast, type ServerVersion, versionOf } from '../domain/model/images/s
 import type { SlotKeys, StrandedKeys } from '../domain/model/observed/evidence';
 import { parseClusterNodes } from '../domain/model/parse/cluster-nodes';
 import { parseInfo, serverFacts } from '../domain/model/parse/info';
+import { slotJobs } from '../domain/model/parse/slot-jobs';
 import { eachSlot, SLOT_COUNT } from '../domain/model/slot-ranges';
 import { readSlotStats } from '../domain/model/slots/slot-stats';
-import { slotJobs } from '../domain/topologies/migration/migration-method';
 import { timeLimits } from '../time-limits';
 import type { NodeConnection } from './connection';
 import { countKeysIn } from './query-evidence';

@@ -1,4 +1,4 @@
-import type { TypedReply } from '../domain/console/print-reply';
+import type { TypedReply } from '../domain/model/parse/typed-command';
 import { NotRedis } from './reply';
 import { ProtocolError, parseInteger, Tokenizer } from './tokenizer';
 

@@ -9,6 +9,7 @@ import { errorMessage } from '../domain/model/failure';
 import type { Log } from '../domain/model/log';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import { FILE_GLOB, isTopologyFile } from '../domain/topologies/topology-file/topology-file-name';
+import { addressMonitorOf } from '../monitor/addresses/address-monitor';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import type { EngineSessions } from '../monitor/engine-sessions';
 import type { EngineStatus } from '../monitor/store';
@@ -43,7 +44,7 @@ export function keepContextKeys(
     set('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engine));
     set(
       'redisTopologyLab.empty',
-      !sessions.addresses?.monitor.surveys.length &&
+      !addressMonitorOf(sessions)?.surveys.length &&
         sessions.all.every(
           ({ monitor: { store } }) =>
             store.engine.kind === 'ready' && store.listed && store.topologies.length === 0,
@@ -92,7 +93,7 @@ export function possibleNow(
     ...(stores.some(({ saved, hasUnfinishedBackups }) => saved.length > 0 || hasUnfinishedBackups)
       ? ['deletableBackup']
       : []),
-    ...(sessions.addresses?.monitor.surveys.length ? ['dismissible'] : []),
+    ...(addressMonitorOf(sessions)?.surveys.length ? ['dismissible'] : []),
     ...(sessions.several ? ['hideable'] : []),
     ...(states.length > 0 ? ['migrating'] : []),
     ...(states.some((state) => state !== 'paused') ? ['pausableMigration'] : []),

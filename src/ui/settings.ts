@@ -4,7 +4,7 @@ import { type Endpoint, resolveEndpoint } from '../docker/connection/endpoint';
 import { type ContainerSettings, USUAL_CONTAINERS } from '../docker/containers/containers';
 import { MAX_MEGABYTES } from '../domain/model/sizes';
 import { nearestWhole } from '../domain/model/util/whole-number';
-import type { DiscoverySettings } from '../monitor/discovery/discovery';
+import type { DiscoverySettings } from '../monitor/discoverer';
 import { setScale } from '../time-limits';
 
 const SECTION = 'redisTopologyLab';

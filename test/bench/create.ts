@@ -3,7 +3,8 @@ import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { silentLog } from '../../src/domain/model/log';
 import type { OperationContext } from '../../src/domain/model/operation-context';
 import { defaultSpec, type Shape } from '../../src/domain/model/spec';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
+import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/removal/remove-topology';
@@ -24,7 +25,7 @@ const GOALS: readonly [shape: Shape, size: string, ratio: number][] = [
 
 /** From the first engine call to proven readiness, image present; ours and the script's in turn, in one run. */
 export async function run(say: Say): Promise<BenchResult> {
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

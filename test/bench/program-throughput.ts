@@ -5,7 +5,7 @@ import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { silentLog } from '../../src/domain/model/log';
 import { parseInfo } from '../../src/domain/model/parse/info';
 import { defaultSpec } from '../../src/domain/model/spec';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { ProgramObserver } from '../../src/operations/programs/observe-programs';
@@ -33,7 +33,7 @@ const median = (values: readonly number[]): number =>
 export async function run(say: Say): Promise<BenchResult> {
   await ensureStockClients();
   const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
-  const monitor = new EngineMonitor({ endpoint, log: silentLog });
+  const monitor = createMonitor({ endpoint, log: silentLog });
   const work = { signal: new AbortController().signal, step() {} };
   const wish = {
     ...defaultSpec('replication', uniqueName('bench-throughput'), 'redis:8.6'),

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { silentLog } from '../../src/domain/model/log';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import type { Say } from '../lab/say';
 import { againstBare } from './reshard/against-bare';
@@ -25,7 +25,7 @@ export async function run(say: Say): Promise<BenchResult> {
     wanted.includes(name) || !all.some((other) => wanted.includes(other));
   const parts = ['cli', 'load', 'bare', 'kill'];
   const keysPerSlot = Number(wanted.find((w) => /^\d+$/.test(w)) ?? KEYS_PER_SLOT);
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

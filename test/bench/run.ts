@@ -4,7 +4,8 @@ import { promisify } from 'node:util';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { silentLog } from '../../src/domain/model/log';
 import type { Shape } from '../../src/domain/model/spec';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
+import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';
@@ -25,7 +26,7 @@ const PROGRAM = ['-p', 'Date.now()'];
  */
 export async function run(say: Say): Promise<BenchResult> {
   await execute(process.execPath, ['scripts/build-npm.mjs'], { cwd: projectDir });
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

@@ -10,7 +10,8 @@ import { silentLog } from '../../src/domain/model/log';
 import type { OperationContext } from '../../src/domain/model/operation-context';
 import type { TopologySnapshot } from '../../src/domain/model/snapshot';
 import { type ClusterSpec, defaultSpec } from '../../src/domain/model/spec';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
+import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { moveSlots } from '../../src/operations/migration/move-slots';
@@ -49,7 +50,7 @@ export async function run(say: Say): Promise<BenchResult> {
   // The process that watches finds the machines there, too.
   process.env.DOCKER_CONFIG = config;
   const endpoint = () => resolveEndpoint({ setting: ENGINE, env: process.env, home: homedir() });
-  const monitor = new EngineMonitor({ endpoint, log: silentLog });
+  const monitor = createMonitor({ endpoint, log: silentLog });
   try {
     for (const { host } of swarm.machines) await copyImage(IMAGE, host);
     await swarm.addContexts(config);

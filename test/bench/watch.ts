@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { silentLog } from '../../src/domain/model/log';
 import { type ClusterSpec, defaultSpec } from '../../src/domain/model/spec';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
+import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import { choosePorts } from '../../src/operations/create/choose-ports';
 import { createTopology } from '../../src/operations/create/create-topology';
 import { removeTopology } from '../../src/operations/removal/remove-topology';
@@ -43,7 +44,7 @@ const SIZES: readonly Size[] = [
  * version, with its dependencies installed, which then watches at the same time; the servers' share is not measured then.
  */
 export async function run(say: Say): Promise<BenchResult> {
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

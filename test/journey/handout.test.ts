@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { LESSONS } from '../../src/domain/model/exercise/lessons';
-import type { StepId } from '../../src/domain/model/exercise/progress';
+import type { StepId } from '../../src/domain/model/exercise-steps';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';

@@ -1,10 +1,11 @@
 // @module-tag release
 // @module-tag docker
+
 import { afterAll, beforeAll, expect } from 'vitest';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { existing } from '../../src/domain/model/failure';
 import { silentLog } from '../../src/domain/model/log';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { createMonitor } from '../../src/features';
 import { copyImage } from '../lab/engines/docker-at';
 import { LocalRegistry } from '../lab/engines/registry';
 import { STALE_MIRROR, startWithStaleMirror } from '../lab/engines/stale-mirror';
@@ -31,7 +32,7 @@ afterAll(async () => {
 
 async function look(name: string) {
   const endpoint = () => resolveEndpoint({ setting: engine.host, env: {}, home: '' });
-  const monitor = new EngineMonitor({ endpoint, log: silentLog });
+  const monitor = createMonitor({ endpoint, log: silentLog });
   try {
     await monitor.connect();
     return existing(monitor.store.topologies.find((one) => one.name === name));

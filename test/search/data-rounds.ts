@@ -1,7 +1,7 @@
-import { applicationOn } from '../../src/app/application';
 import { errorMessage } from '../../src/domain/model/failure';
 import type { TopologySnapshot } from '../../src/domain/model/snapshot';
 import type { Shape, Spec } from '../../src/domain/model/spec';
+import { applicationOn } from '../../src/features';
 import { removeByLabel } from '../../src/operations/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { RoundTrip } from '../fixtures/generated-data/round-trip';

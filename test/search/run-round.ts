@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { applicationOn } from '../../src/app/application';
 import { deleteBackups } from '../../src/app/backup/backup';
 import { removeTopology } from '../../src/app/create/create';
 import { LABEL } from '../../src/docker/labels';
@@ -8,6 +7,7 @@ import { errorMessage } from '../../src/domain/model/failure';
 import type { TopologySnapshot } from '../../src/domain/model/snapshot';
 import type { Shape } from '../../src/domain/model/spec';
 import { observedRole } from '../../src/domain/model/topology';
+import { applicationOn } from '../../src/features';
 import { savedVolumes } from '../fixtures/backup-remains';
 import { deleteBackupsOf, putBack } from '../fixtures/backups';
 import { Fixture, work } from '../fixtures/fixture';

@@ -1,10 +1,9 @@
 import { homedir } from 'node:os';
-import { applicationOn } from '../../src/app/application';
 import { resolveEndpoint } from '../../src/docker/connection/endpoint';
 import { Cancelled, errorMessage, Failure } from '../../src/domain/model/failure';
 import type { Log } from '../../src/domain/model/log';
 import { render } from '../../src/domain/model/text';
-import { EngineMonitor } from '../../src/monitor/engine-monitor';
+import { applicationOn, createMonitor } from '../../src/features';
 import { randomNumbers } from '../lab/random';
 import { OPERATIONS } from './operations';
 import type { OperationKind } from './plan-round';
@@ -35,7 +34,7 @@ const tell = (told: WindowMessage): void => void process.send?.(told);
 const note = (words: string) => tell({ kind: 'log', words });
 const log: Log = { trace() {}, debug() {}, info: note, warn: note, error: note };
 
-const monitor = new EngineMonitor({
+const monitor = createMonitor({
   endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
   log,
 });

@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/domain/model/exercise/progress';
+import { isBeingWired } from '../../src/domain/model/exercise-steps';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import {
   hasContainer,

@@ -1,5 +1,5 @@
 import { isStopped } from '../../src/domain/model/capabilities';
-import { currentStep } from '../../src/domain/model/exercise/progress';
+import { currentStep } from '../../src/domain/model/exercise-steps';
 import { reportsMasterDown } from '../../src/domain/model/health/outage';
 import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/domain/model/slot-ranges';
 import { keySlot } from '../../src/domain/model/slots/key-slot';

@@ -1,6 +1,6 @@
 import { peerReportOn } from '../../src/domain/model/answers/peer-reports';
 import { capabilities, nodeCapabilities, shownRole } from '../../src/domain/model/capabilities';
-import { isBeingWired } from '../../src/domain/model/exercise/progress';
+import { isBeingWired } from '../../src/domain/model/exercise-steps';
 import { formatBytes } from '../../src/domain/model/format';
 import { describeNode, unusualState } from '../../src/domain/model/health/describe';
 import { exitCodeOf } from '../../src/domain/model/health/outage';

@@ -1,6 +1,6 @@
 import { isStopped } from '../../src/domain/model/capabilities';
 import { LESSONS } from '../../src/domain/model/exercise/lessons';
-import { currentStep, describeProgress } from '../../src/domain/model/exercise/progress';
+import { currentStep, describeProgress } from '../../src/domain/model/exercise-steps';
 import { seriousIn } from '../../src/domain/model/health/topology-health';
 import { text } from '../../src/domain/model/text';
 import { localize, t } from '../l10n';

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../src/domain/model/format';
+import type { Move } from '../../src/domain/model/slots/move';
 import type { MigrationEstimate, MoveMethod } from '../../src/domain/topologies/migration/migration-progress';
-import type { Move } from '../../src/domain/topologies/migration/moves';
 import type { CallResult } from '../../src/protocol';
 import { localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

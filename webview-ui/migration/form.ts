@@ -1,6 +1,7 @@
 import { nameWithin } from '../../src/domain/model/node-names';
 import { countSlots, formatSlots } from '../../src/domain/model/slot-ranges';
-import { type Move, slotsByMaster } from '../../src/domain/topologies/migration/moves';
+import type { Move } from '../../src/domain/model/slots/move';
+import { slotsByMaster } from '../../src/domain/topologies/migration/moves';
 import type { MoveForm } from '../../src/protocol';
 import { localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

@@ -2,11 +2,10 @@ import {
   accessAnswer,
   accessStatement,
   alarmingPlace,
-  CLIENT_PLACES,
-  type ClientPlace,
   cureParts,
   failingPlace,
 } from '../../src/domain/diagnosis/client-access/client-access';
+import { CLIENT_PLACES, type ClientPlace } from '../../src/domain/model/observed/client-access';
 import { localize, t } from '../l10n';
 import { radioGroup } from '../migration/fields';
 import { type Child, el } from '../rendering/elements';

@@ -2,15 +2,15 @@ import { joinWords } from '../../src/domain/console/command-line';
 import { planStep, type StepAction } from '../../src/domain/console/exercise-step';
 import { futileMeetings } from '../../src/domain/console/futile-meetings';
 import { EXERCISES, LESSONS } from '../../src/domain/model/exercise/lessons';
+import { shortcomings } from '../../src/domain/model/exercise/progress';
+import { mistake, type Shortcoming } from '../../src/domain/model/exercise/shortcoming';
 import {
   currentStep,
   isBeingWired,
   nextExercise,
   STEPS,
   type StepId,
-  shortcomings,
-} from '../../src/domain/model/exercise/progress';
-import { mistake, type Shortcoming } from '../../src/domain/model/exercise/shortcoming';
+} from '../../src/domain/model/exercise-steps';
 import { seriousIn } from '../../src/domain/model/health/topology-health';
 import type { Text } from '../../src/domain/model/text';
 import { groupBy } from '../../src/domain/model/util/group-by';

@@ -1,8 +1,5 @@
-import {
-  type FailoverCondition,
-  failoverOutlook,
-  outcomeWords,
-} from '../../src/domain/diagnosis/findings/outlook/failover-outlook';
+import { failoverOutlook, outcomeWords } from '../../src/domain/diagnosis/findings/outlook/failover-outlook';
+import type { FailoverCondition } from '../../src/domain/model/rules/examination';
 import { localize, t } from '../l10n';
 import { type Child, el, screenReaderOnly } from '../rendering/elements';
 import { type IconName, icon } from '../widgets/icons';

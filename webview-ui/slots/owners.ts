@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/domain/model/exercise/progress';
+import { isBeingWired } from '../../src/domain/model/exercise-steps';
 import type { SlotRange } from '../../src/domain/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/domain/model/slot-ranges';
 import { slotOwners } from '../../src/domain/model/slots/slot-owners';

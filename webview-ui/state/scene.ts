@@ -3,10 +3,8 @@ import type { RunningDrill } from '../../src/domain/clients/drill/running-drill'
 import type { ConnectedProgram } from '../../src/domain/clients/programs/program-identity';
 import type { ProgramsReport } from '../../src/domain/clients/programs/program-impact';
 import type { ShownStart } from '../../src/domain/compose/next-start';
-import type { ClientAccess } from '../../src/domain/diagnosis/client-access/client-access';
-import type { FailoverCondition } from '../../src/domain/diagnosis/findings/outlook/failover-outlook';
 import type { OutagePeriod } from '../../src/domain/diagnosis/history/outage-log';
-import { isBeingWired } from '../../src/domain/model/exercise/progress';
+import { isBeingWired } from '../../src/domain/model/exercise-steps';
 import { explainNode } from '../../src/domain/model/health/explained';
 import { nodeHealth } from '../../src/domain/model/health/node-health';
 import type { Outage } from '../../src/domain/model/health/outage';
@@ -21,6 +19,8 @@ import {
   shownState,
 } from '../../src/domain/model/health/shown-state';
 import { healthWithFindings } from '../../src/domain/model/health/topology-health';
+import type { ClientAccess } from '../../src/domain/model/observed/client-access';
+import type { FailoverCondition } from '../../src/domain/model/rules/examination';
 import type { Finding } from '../../src/domain/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import { isReadOnly } from '../../src/domain/model/sources';

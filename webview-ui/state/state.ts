@@ -1,9 +1,9 @@
 import type { RunningDrill } from '../../src/domain/clients/drill/running-drill';
 import type { ConnectedProgram } from '../../src/domain/clients/programs/program-identity';
 import type { ShownStart } from '../../src/domain/compose/next-start';
-import type { ClientAccess } from '../../src/domain/diagnosis/client-access/client-access';
-import type { FailoverCondition } from '../../src/domain/diagnosis/findings/outlook/failover-outlook';
 import type { OutagePeriod } from '../../src/domain/diagnosis/history/outage-log';
+import type { ClientAccess } from '../../src/domain/model/observed/client-access';
+import type { FailoverCondition } from '../../src/domain/model/rules/examination';
 import type { Finding } from '../../src/domain/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import type { Text } from '../../src/domain/model/text';

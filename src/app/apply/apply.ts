@@ -23,7 +23,6 @@ import { runApply } from '../../operations/apply/run-apply';
 import { checkRestart } from '../../operations/restart/check-restart';
 import type { Application } from '../application';
 import { settlePorts } from '../create/published-ports';
-import { observingPrograms } from '../programs/programs';
 import { runOperation } from '../run-operation';
 import { keepTopology } from '../temporary/keep-topology';
 
@@ -133,14 +132,16 @@ export async function applyChange(
     const resumable = { creator: work.creator, request: again };
     const options = { monitor, migrations, checked, resumable, budgetMs: app.blockBudgetMs() };
     const slotsMove = differences.some(({ field }) => field === 'masters');
-    const result = await observingPrograms(
-      app,
-      plan.topology,
-      doing,
-      { ...own, onPrograms },
-      () => runApply(options, plan, own),
-      { slotsMove },
-    ).finally(() => work.release());
+    const result = await app.features
+      .observePrograms(
+        app,
+        plan.topology,
+        doing,
+        { ...own, onPrograms },
+        () => runApply(options, plan, own),
+        { slotsMove },
+      )
+      .finally(() => work.release());
     await settlePorts(app, topology.id, own);
     const changed = !isOverridden || plan.steps.length > 0;
     return { ...result, changed, differences, summary, programs, remarks: [...unapplied, ...result.remarks] };

@@ -1,3 +1,4 @@
+import type { Backup } from '../../domain/model/backup';
 import { assertPossible } from '../../domain/model/conditions';
 import { existing } from '../../domain/model/failure';
 import { formatBytes, formatCount } from '../../domain/model/format';
@@ -5,7 +6,7 @@ import { loading } from '../../domain/model/health/effects';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { type Backup, totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
+import { totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { createBackup as create, deleteBackup } from '../../operations/backup/create-backup';
 import { keyHolders } from '../../operations/backup/data-masters';

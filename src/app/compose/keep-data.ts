@@ -2,7 +2,7 @@
 import { homedir } from 'node:os';
 import { type Endpoint, hasEngineAt, resolveEndpoint } from '../../docker/connection/endpoint';
 import { type Engine, within } from '../../docker/engine';
-import type { ServerAtStake } from '../../domain/compose/servers-at-stake';
+import type { ServerAtStake } from '../../domain/compose/next-start';
 import { Failure, withCause } from '../../domain/model/failure';
 import { LossRefused } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import type { NextStart } from '../../domain/compose/next-start';
 import { UnreadableFile } from '../../domain/compose/read/limits';
-import type { LintRule } from '../../domain/compose/rules';
 import { existing, Failure, withCause } from '../../domain/model/failure';
+import type { Examination } from '../../domain/model/rules/examination';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import type { Examination } from '../../monitor/diagnostics';
 import type { Application } from '../application';
 import { findProjects } from './project-containers';
 
@@ -20,7 +19,7 @@ export async function nextStartOf(
   { monitor, log, isTrusted }: Pick<Application, 'monitor' | 'log' | 'isTrusted'>,
   examination: Examination,
   repaired: readonly Finding[] = [],
-  ignored: readonly LintRule[] = [],
+  ignored: readonly string[] = [],
 ): Promise<NextStart | undefined> {
   if (examination.topology.origin !== 'discovered') return undefined;
   let files: readonly string[] = [];

@@ -6,7 +6,8 @@ import { hasServerProcess } from '../../docker/containers/server-process';
 import { engineWords } from '../../docker/engine-errors';
 import { hasImage } from '../../docker/images/images';
 import { listBackups } from '../../docker/volumes/volumes';
-import type { DataFolder } from '../../domain/compose/servers-at-stake';
+import type { DataFolder } from '../../domain/compose/next-start';
+import type { Backup } from '../../domain/model/backup';
 import { existing, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { formatCount } from '../../domain/model/format';
 import type { OperationContext } from '../../domain/model/operation-context';
@@ -16,7 +17,7 @@ import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../domai
 import { type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import { groupBy } from '../../domain/model/util/group-by';
-import { type Backup, nameBeforeRestore, totalKeys } from '../../domain/topologies/backup/backup';
+import { nameBeforeRestore, totalKeys } from '../../domain/topologies/backup/backup';
 import type { DataFiles } from '../../domain/topologies/copies/examined-copy';
 import { readStartup, type Startup } from '../../monitor/discovery/startup';
 import { refreshAll } from '../../monitor/lookup';

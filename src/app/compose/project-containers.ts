@@ -3,7 +3,7 @@ import type { Engine } from '../../docker/engine';
 import { inspectImage } from '../../docker/images/images';
 import type { ProjectLabels } from '../../domain/compose/read/project';
 import type { ProjectContainer } from '../../domain/compose/setup';
-import { projectOf, serviceOf } from '../../domain/diagnosis/grouping/compose';
+import { projectOf, serviceOf } from '../../domain/model/compose-labels';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { getOrCreate } from '../../domain/model/util/cache';
 import { groupBy } from '../../domain/model/util/group-by';

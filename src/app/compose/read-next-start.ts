@@ -14,13 +14,14 @@ import {
   type ProjectLabels,
   readProject,
 } from '../../domain/compose/read/project';
+import { isLintRule } from '../../domain/compose/rules';
 import { serversAtStake } from '../../domain/compose/servers-at-stake';
 import { isSame, type Member, readSetup, type Setup, type SetupSources } from '../../domain/compose/setup';
 import { startOptions } from '../../domain/compose/start-options';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
+import type { Examination } from '../../domain/model/rules/examination';
 import { type Text, text } from '../../domain/model/text';
-import type { Examination } from '../../monitor/diagnostics';
 import { passwordFingerprint } from '../../redis/query-access';
 import { objectionTo } from './check-patch';
 import { Compose, namedProfiles } from './compose-config';
@@ -39,7 +40,7 @@ export async function readNextStart(
   engine: Engine,
   found: Projects,
   { topology, findings }: Examination,
-  { repaired, ignored }: Pick<LiveState, 'repaired' | 'ignored'>,
+  { repaired, ignored }: Pick<LiveState, 'repaired'> & { readonly ignored: readonly string[] },
   log: Log,
   mayReadAgain = true,
 ): Promise<NextStart> {
@@ -74,7 +75,7 @@ export async function readNextStart(
     topology,
     findings,
     repaired,
-    ignored,
+    ignored: ignored.filter(isLintRule),
     networks: new Map(networks.flat()),
     hostInterfaces: await hostInterfacesOf(engine),
     runs: await readRunFacts(engine, topology, log),

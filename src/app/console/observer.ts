@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decode, type Typed } from '../../domain/console/command-line';
+import type { Typed } from '../../domain/console/command-line';
 import { findCommand, type ListedCommand, parseCommandList } from '../../domain/console/command-list';
 import { type KeyStop, type Note, warning } from '../../domain/console/entry';
 import { awaitsGossip, followUpOf } from '../../domain/console/follow-up';
 import { errorMessage, existing } from '../../domain/model/failure';
 import { OWN_CLIENT_NAME, parseClientList } from '../../domain/model/parse/client-list';
 import { parseInfo } from '../../domain/model/parse/info';
+import { decode } from '../../domain/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { observedRole, rootMaster } from '../../domain/model/topology';

@@ -8,7 +8,7 @@ import {
   toolCallIn,
   whyNoTool,
 } from '../../domain/console/cluster-tool';
-import { decode, isCommand, splitLine, type Typed } from '../../domain/console/command-line';
+import { splitLine, type Typed } from '../../domain/console/command-line';
 import { findCommand, type ListedCommand } from '../../domain/console/command-list';
 import { type ConsoleEntry, info, type KeyStop, type Note, warning } from '../../domain/console/entry';
 import { explainError } from '../../domain/console/explain-error';
@@ -20,6 +20,7 @@ import { isStream, STREAM_LIMITS } from '../../domain/console/stream';
 import { Cancelled, errorMessage, Failure, throwIfCancelled, withCause } from '../../domain/model/failure';
 import { MASK } from '../../domain/model/mask';
 import type { OperationContext } from '../../domain/model/operation-context';
+import { decode, isCommand } from '../../domain/model/parse/typed-command';
 import { keySlotOfBytes } from '../../domain/model/slots/key-slot';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';

@@ -1,10 +1,10 @@
 import { startRelay } from '../../docker/networks/loopback-relay';
-import { SEARCH_ADVICE, SEARCH_HANGS } from '../../domain/diagnosis/findings/servers/search';
 import { isLoopback } from '../../domain/model/addresses/addresses';
 import { announcedFor } from '../../domain/model/connection-info';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, hostOf, ownSlots } from '../../domain/model/topology';
+import { SEARCH_ADVICE, SEARCH_HANGS } from '../../domain/topologies/create/announced-search';
 import { isAnnouncedSearch } from '../../domain/topologies/create/loopback-relay';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { searchVersionIn } from '../../redis/query-evidence';

@@ -3,19 +3,7 @@ import { Cancelled, errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import type { Application } from '../application';
-
-function drillsOf({ monitor: { store } }: Application, topologyId: string): [InterruptedDrill, string][] {
-  return store.interruptedDrills.flatMap((drill) => {
-    const found = store.findNode(drill.node);
-    return found?.topology.id === topologyId ? [[drill, found.node.name]] : [];
-  });
-}
-
-/** One sentence for each drill on a topology whose process died, for callers that must not change anything. */
-export const interruptedDrillNotes = (app: Application, topologyId: string): Text[] =>
-  drillsOf(app, topologyId).map(([, node]) =>
-    text('A failure drill on {0} was interrupted, and its fault has not been undone.', node),
-  );
+import { drillsOf } from '../topologies';
 
 /**
  * Undoes the drills on a topology whose processes died, as of the last listing. A failure is returned as a sentence,
@@ -53,7 +41,8 @@ export async function undoInterruptedDrill(
   const { topology, node } = app.monitor.store.findNode(drill.node) ?? {};
   if (!topology || !node) return undefined;
   // Loaded on demand: every command looks for interrupted drills, and hardly any finds one.
-  const { runOperation, undoInterruptedDrill: undo } = await import('../on-demand');
+  const { runOperation } = await import('../on-demand');
+  const { undoInterruptedDrill: undo } = await import('../../operations/drill/undo-interrupted-drill');
   const doing = text('Restoring {0} after an interrupted failure drill', node.name);
   const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
     undo(app.monitor, drill, own),

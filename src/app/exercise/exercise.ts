@@ -1,12 +1,13 @@
 import { LESSONS } from '../../domain/model/exercise/lessons';
-import { MASTER_NAME, SENTINEL_SETTINGS } from '../../domain/model/exercise/nodes';
-import { currentStep } from '../../domain/model/exercise/progress';
+import { SENTINEL_SETTINGS } from '../../domain/model/exercise/nodes';
+import { currentStep, MASTER_NAME } from '../../domain/model/exercise-steps';
 import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
-import { collectEvidence, writeExercise } from '../../monitor/exercise-volumes';
+import { writeExercise } from '../../monitor/exercise-records';
+import { collectEvidence } from '../../monitor/exercise-volumes';
 import { createTopology } from '../../operations/create/create-topology';
 import { performStep } from '../../operations/lifecycle/exercise';
 import type { Application } from '../application';

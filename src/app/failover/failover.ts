@@ -12,7 +12,6 @@ import { promote } from '../../operations/failover/promote';
 import { runFailover } from '../../operations/failover/run-failover';
 import type { FailoverOptions } from '../../operations/failover/switch-roles';
 import type { Application } from '../application';
-import { observingPrograms } from '../programs/programs';
 import { failedEntry, runOperation } from '../run-operation';
 
 /**
@@ -83,7 +82,9 @@ function onTimeline(
       begun = true;
     };
     try {
-      const result = await observingPrograms(app, topology, doing, own, () => act({ ...own, step }));
+      const result = await app.features.observePrograms(app, topology, doing, own, () =>
+        act({ ...own, step }),
+      );
       tell(
         'result',
         result.lostBytes === 0 && !result.evictedKeys ? 'good' : 'warning',

@@ -1,8 +1,8 @@
-import type { ClientAccess } from '../../domain/diagnosis/client-access/client-access';
 import { existing } from '../../domain/model/failure';
 import { diagnosedHealth } from '../../domain/model/health/topology-health';
+import type { ClientAccess } from '../../domain/model/observed/client-access';
+import type { Examination } from '../../domain/model/rules/examination';
 import type { Health } from '../../domain/model/snapshot';
-import type { Examination } from '../../monitor/diagnostics';
 import type { Application } from '../application';
 
 export interface Diagnosis extends Examination {

@@ -1,4 +1,4 @@
-import type { ClientPlace } from '../../domain/diagnosis/client-access/client-access';
+import type { ClientPlace } from '../../domain/model/observed/client-access';
 import { sourceCan } from '../../domain/model/sources';
 import type { Translate } from '../../domain/model/text';
 import type { Application } from '../application';

@@ -1,10 +1,9 @@
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
 import { diagnosedHealth } from '../../domain/model/health/topology-health';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { Health, TopologySnapshot } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';
 import type { Application } from '../application';
-import { interruptedDrillNotes } from '../drill/interrupted-drills';
-import { listTopologies } from '../topologies';
+import { interruptedDrillNotes, listTopologies } from '../topologies';
 
 export interface Surveyed {
   readonly engine: string;

@@ -26,7 +26,6 @@ import {
   confirmUnpaused,
 } from '../../operations/verify/node-states';
 import type { Application } from '../application';
-import { recordingAction } from '../exercise/record-action';
 import { runOperation } from '../run-operation';
 import { resumeLeftSentinels } from './left-behind';
 
@@ -200,14 +199,14 @@ export async function actOnNodes(
   }
   // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
   const resumed = name === 'unpause' || name === 'restart' ? await resume(ids) : [];
-  const remarks = await recordingAction(app.monitor, name, chosen, () => inAll(operation)).catch(
-    (error: unknown) => {
+  const remarks = await app.features
+    .recordAction(app.monitor, name, chosen, () => inAll(operation))
+    .catch((error: unknown) => {
       throw afterChanges(
         error,
         resumed.map(({ what }) => what),
       );
-    },
-  );
+    });
   const resumedAfter = await (gathers.includes('start') ? resume() : Promise.resolve([])).catch(
     (error: unknown) => {
       const { done } = describeAction(name, chosen, nameList);

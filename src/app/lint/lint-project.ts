@@ -3,10 +3,11 @@
 import type { Draft } from '../../domain/compose/edit/apply-changes';
 import type { FixAttempt, FixScope, LintFix, LintResult } from '../../domain/compose/lint/lint-result';
 import { Linter } from '../../domain/compose/lint/linter';
+import type { ServerAtStake } from '../../domain/compose/next-start';
 import type { Project, ProjectLabels } from '../../domain/compose/read/model';
 import { readProject } from '../../domain/compose/read/project';
 import type { LintRule } from '../../domain/compose/rules';
-import { type ServerAtStake, serversAtStake } from '../../domain/compose/servers-at-stake';
+import { serversAtStake } from '../../domain/compose/servers-at-stake';
 import type { Log } from '../../domain/model/log';
 import type { Text } from '../../domain/model/text';
 import { text } from '../../domain/model/text';

@@ -6,9 +6,9 @@ import {
   type LintProblem,
   withReasons,
 } from '../../domain/compose/lint/lint-result';
+import type { ServerAtStake } from '../../domain/compose/next-start';
 import { isBeyondLimit } from '../../domain/compose/read/limits';
 import { UnknownPath } from '../../domain/compose/read/load';
-import type { ServerAtStake } from '../../domain/compose/servers-at-stake';
 import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { type Text, text } from '../../domain/model/text';

@@ -2,6 +2,7 @@ import { Cancelled, errorMessage, existing, Failure, withCause } from '../../dom
 import { closing, moving } from '../../domain/model/health/effects';
 import { LossRefused } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
+import type { Move } from '../../domain/model/slots/move';
 import type { SlotStats } from '../../domain/model/slots/slot-stats';
 import type { Effects, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
@@ -13,12 +14,11 @@ import {
   migrationEnd,
 } from '../../domain/topologies/migration/migration-progress';
 import { areWorthKeeping } from '../../domain/topologies/migration/move-back';
-import { type Move, movesProblem } from '../../domain/topologies/migration/moves';
+import { movesProblem } from '../../domain/topologies/migration/moves';
 import { finishMigration as finish, undoMigration as undo } from '../../operations/migration/close-migration';
 import { estimateMigration as estimate, slotHeat as heat } from '../../operations/migration/estimate';
 import { moveSlots as move } from '../../operations/migration/move-slots';
 import type { Application } from '../application';
-import { observingPrograms } from '../programs/programs';
 import { runOperation } from '../run-operation';
 
 /**
@@ -109,7 +109,9 @@ function run(
       endEntry({ severity, what: end.what, ...(areWorthKeeping(moves) && { moves }) });
     };
     try {
-      const result = await observingPrograms(app, topology, doing, own, () => act(own), { slotsMove: true });
+      const result = await app.features.observePrograms(app, topology, doing, own, () => act(own), {
+        slotsMove: true,
+      });
       const { outcome, remarks } = result;
       conclude({ outcome, what: migrationEnd(result, topology.nodes), remarks }, result.moves);
       for (const what of result.losses ?? [])

@@ -1,11 +1,18 @@
-import { hasTrouble, type ProgramsReport, wasObserved } from '../../domain/clients/programs/program-impact';
+import {
+  hasTrouble,
+  type ProgramsReport,
+  programName,
+  wasObserved,
+} from '../../domain/clients/programs/program-impact';
 import { programsOutcome } from '../../domain/clients/programs/programs-outcome';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { outageOf } from '../../domain/model/health/outage';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
+import { connectedPrograms } from '../../monitor/connected-programs';
+import type { EngineMonitor } from '../../monitor/engine-monitor';
 import { NotYet, waitUntil } from '../../operations/nodes/wait';
 import { ProgramObserver } from '../../operations/programs/observe-programs';
 import type { Application } from '../application';
@@ -128,3 +135,8 @@ export async function watchPrograms(
 /** The names of the nodes that say they are masters. */
 const mastersOf = ({ nodes }: TopologySnapshot): string[] =>
   nodes.filter((node) => observedRole(node) === 'master').map(({ name }) => name);
+
+export const programNames = async (
+  monitor: EngineMonitor,
+  nodes: readonly NodeSnapshot[],
+): Promise<(Text | string)[]> => (await connectedPrograms(monitor, nodes)).map(programName);

@@ -2,6 +2,7 @@ import { assertPossible } from '../../domain/model/conditions';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes, formatCount } from '../../domain/model/format';
 import { countSlots, formatSlots } from '../../domain/model/slot-ranges';
+import type { Move } from '../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { findNodeByName } from '../../domain/model/topology';
@@ -10,7 +11,6 @@ import {
   type MoveMethod,
   migrationEnd,
 } from '../../domain/topologies/migration/migration-progress';
-import type { Move } from '../../domain/topologies/migration/moves';
 import {
   type NamedMigrationRequest,
   planMoves,

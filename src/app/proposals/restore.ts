@@ -1,12 +1,11 @@
-import { programName } from '../../domain/clients/programs/program-impact';
+import type { Backup } from '../../domain/model/backup';
 import { assertPossible } from '../../domain/model/conditions';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes, formatCount } from '../../domain/model/format';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
-import { type Backup, totalKeys } from '../../domain/topologies/backup/backup';
-import { connectedPrograms } from '../../monitor/connected-programs';
+import { totalKeys } from '../../domain/topologies/backup/backup';
 import { checkImport } from '../../operations/backup/import-data';
 import { checkRestore } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
@@ -84,18 +83,18 @@ export async function proposeRestoreAsNew(
 
 /** What to confirm before a topology's data is replaced. @param source says what replaces it */
 async function replacementQuestion(
-  { monitor }: Application,
+  { monitor, features }: Application,
   { name, nodes }: TopologySnapshot,
   source: Text,
 ): Promise<Question> {
   const keys = nodes
     .filter((node) => observedRole(node) === 'master')
     .reduce((sum, { answer }) => sum + (answer.kind === 'data' ? answer.server.keys : 0), 0);
-  const programs = await connectedPrograms(
+  const programs = await features.programNames(
     monitor,
     nodes.filter(({ answer }) => answer.kind === 'data'),
   );
-  const names = joinTexts(programs.map(programName), ', ');
+  const names = joinTexts(programs, ', ');
   const deleted = text(
     'This deletes its current data: all keys ({0}), functions and search indexes.',
     formatCount(keys),

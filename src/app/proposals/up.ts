@@ -1,7 +1,7 @@
 import { listAllContainers } from '../../docker/containers/containers';
 import { isNetworkEncrypted } from '../../docker/networks/networks';
-import { projectOf } from '../../domain/diagnosis/grouping/compose';
 import { startableNodes } from '../../domain/model/capabilities';
+import { projectOf } from '../../domain/model/compose-labels';
 import { warningFor } from '../../domain/model/conditions';
 import { Failure } from '../../domain/model/failure';
 import { describeMissing } from '../../domain/model/health/describe-missing';
@@ -16,7 +16,7 @@ import type { Application } from '../application';
 import { prepareSeed } from '../backup/seed';
 import { bringUp, finishTopology } from '../create/bring-up';
 import { assertFreePorts, portNeeds } from '../create/wanted-ports';
-import { interruptedDrillNotes, undoInterruptedDrills } from '../drill/interrupted-drills';
+import { interruptedDrillNotes } from '../topologies';
 import type { Proposal } from './proposal';
 import { proposeCreation, swarmWarnings, type UpRequest } from './topology';
 
@@ -72,7 +72,7 @@ export async function proposeUp(
       text('Waiting until {0} is ready', spec.name),
     ],
     async run(operation) {
-      for (const note of await undoInterruptedDrills(app, present.id, operation)) onNote(note);
+      for (const note of await app.features.undoInterruptedDrills(app, present.id, operation)) onNote(note);
       if (isIncomplete) await finishTopology(app, present, operation);
       const { id, made } = await bring(operation);
       const warning = warningFor(await app.monitor.query(id), 'bringUp');

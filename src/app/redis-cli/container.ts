@@ -4,9 +4,9 @@ import { startRelay } from '../../docker/networks/loopback-relay';
 import type { ListedCommand } from '../../domain/console/command-list';
 import { mayWrite } from '../../domain/console/precautions';
 import { HOST_NAME, isLoopback } from '../../domain/model/addresses/addresses';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { containerOf, selfPeer } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { SERVER_UID } from '../../operations/images/inspect-image';
 
 /** The container in which redis-cli runs. It is released when redis-cli has ended. */

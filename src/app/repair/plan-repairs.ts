@@ -1,5 +1,4 @@
 import type { NextStart } from '../../domain/compose/next-start';
-import type { LintRule } from '../../domain/compose/rules';
 import { problemsIn } from '../../domain/diagnosis/findings/repairs/remaining';
 import { adviceWithCommands } from '../../domain/diagnosis/repair/by-hand';
 import { findingIdOf, findingName } from '../../domain/diagnosis/repair/finding-name';
@@ -22,6 +21,7 @@ import {
   strategiesOf,
 } from '../../domain/diagnosis/repair/strategy';
 import { existing, Failure, withCause } from '../../domain/model/failure';
+import type { Examination } from '../../domain/model/rules/examination';
 import { isOwnersChoice } from '../../domain/model/rules/owners-choice';
 import {
   type Finding,
@@ -34,11 +34,9 @@ import { inEditor, joinTexts, type Text, text } from '../../domain/model/text';
 import { hasContainer } from '../../domain/model/topology';
 import { groupBy } from '../../domain/model/util/group-by';
 import type { FailoverStep } from '../../domain/topologies/failover/failover-plan';
-import type { Examination } from '../../monitor/diagnostics';
 import { readStartup } from '../../monitor/discovery/startup';
 import { prepareRepair } from '../../operations/repair/run-repair';
 import type { Application } from '../application';
-import { nextStartOf } from '../compose/next-start';
 import { presentNetwork } from '../compose/present-network';
 
 /** A plan's steps, as shown before anything is sent. */
@@ -71,7 +69,7 @@ export interface RepairRequest {
   /** Whether the user's files are to be changed, which may help although the servers cannot be repaired. */
   readonly patchesFiles?: boolean;
   /** The rules whose problems in those files the user accepts. */
-  readonly ignore?: readonly LintRule[] | undefined;
+  readonly ignore?: readonly string[] | undefined;
 }
 
 export interface RepairPreview {
@@ -106,7 +104,7 @@ export async function planRepairs(
   );
   const plans = possible.filter((one) => !drastic.includes(one));
   const refusal = attempts.find((attempt, i) => attempt instanceof Failure && !isUnaskedAdvice(wanted[i]));
-  const nextStart = await nextStartOf(
+  const nextStart = await app.features.nextStartOf(
     app,
     { topology, findings },
     finding === undefined ? [] : wanted,

@@ -26,8 +26,6 @@ import { checkRepair, type Sequel } from '../../operations/repair/check-repair';
 import { type ChangedFiles, changedSince, readMountedFiles } from '../../operations/repair/mounted-files';
 import { prepareRepair, runRepair } from '../../operations/repair/run-repair';
 import type { Application } from '../application';
-import { nextStartOf } from '../compose/next-start';
-import { recordRepair } from '../compose/running-servers';
 import { proposeApply } from '../proposals/apply';
 import { runOperation } from '../run-operation';
 import {
@@ -40,6 +38,7 @@ import {
   type RepairRequest,
   tryPlan,
 } from './plan-repairs';
+import { recordRepair } from './repair-record';
 
 export interface RepairResult extends Recheck {
   readonly summary: Text;
@@ -126,7 +125,7 @@ export async function runRepairs(
   const nextStart =
     run.applied.length === 0 && planned
       ? planned
-      : await nextStartOf(
+      : await app.features.nextStartOf(
           app,
           { topology, findings: [...problems, ...advice] },
           plans.map(({ finding }) => finding).filter(isWanted),

@@ -1,18 +1,20 @@
 import {
   accessStatement,
-  CLIENT_PLACES,
-  type ClientAccess,
-  type ClientPlace,
   CURE_FOR,
   cureParts,
   failingPlace,
   SHUT_OUT,
 } from '../../domain/diagnosis/client-access/client-access';
-import { describeGaps, type Gap } from '../../domain/diagnosis/findings/inputs';
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
+import { describeGaps } from '../../domain/diagnosis/findings/inputs';
 import { describeNode, describeShape } from '../../domain/model/health/describe';
 import { diagnosedHealth } from '../../domain/model/health/topology-health';
+import {
+  CLIENT_PLACES,
+  type ClientAccess,
+  type ClientPlace,
+} from '../../domain/model/observed/client-access';
 import { groupWithSymptoms, sayOnce } from '../../domain/model/rules/alike';
+import type { FailoverCondition, Gap } from '../../domain/model/rules/examination';
 import { repairText } from '../../domain/model/rules/repair-text';
 import type { Finding, FindingSeverity } from '../../domain/model/rules/rule';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';

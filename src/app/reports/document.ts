@@ -1,5 +1,6 @@
 import { terminalText } from '../../domain/model/quoting';
 import type { Text } from '../../domain/model/text';
+import { text } from '../../domain/model/text';
 import { maskOutput } from '../../known-passwords';
 
 /** A report as data, before it is translated and laid out in columns. */
@@ -221,3 +222,5 @@ export function unixTime(seconds: string | undefined): string | undefined {
   const s = Number(seconds ?? 0);
   return s > 0 ? stamp(s * 1000) : undefined;
 }
+
+export const after = (ms: number): Text => text('{0} s', `+${(Math.max(0, ms) / 1000).toFixed(2)}`);

@@ -1,6 +1,6 @@
 import { type ConsoleEntry, hasWorked } from '../../domain/console/entry';
 import type { NodeLayout } from '../../domain/model/exercise/layout';
-import type { StepId } from '../../domain/model/exercise/progress';
+import type { StepId } from '../../domain/model/exercise-steps';
 
 /** What a command turned out to be good for, which the commands after it decide. */
 export interface Credit {

@@ -1,6 +1,6 @@
 import type { ConsoleEntry } from '../../domain/console/entry';
 import { EXERCISES } from '../../domain/model/exercise/lessons';
-import { STEPS } from '../../domain/model/exercise/progress';
+import { STEPS } from '../../domain/model/exercise-steps';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { ExerciseProgress, TopologySnapshot } from '../../domain/model/snapshot';
 import { nameList, type Text, text } from '../../domain/model/text';

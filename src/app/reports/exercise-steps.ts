@@ -2,8 +2,8 @@ import { type ConsoleEntry, hasWorked, promptOf } from '../../domain/console/ent
 import { REPLICATION_FIELDS } from '../../domain/model/exercise/evidence';
 import type { NodeLayout } from '../../domain/model/exercise/layout';
 import { LESSONS } from '../../domain/model/exercise/lessons';
-import type { StepId } from '../../domain/model/exercise/progress';
 import { STEP_CHECKS } from '../../domain/model/exercise/step-checks';
+import type { StepId } from '../../domain/model/exercise-steps';
 import { type Text, text } from '../../domain/model/text';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import { type Cell, note, type SectionPart, stamp } from './document';

@@ -1,8 +1,5 @@
-import {
-  type FailoverCondition,
-  failoverOutlook,
-  outcomeWords,
-} from '../../domain/diagnosis/findings/outlook/failover-outlook';
+import { failoverOutlook, outcomeWords } from '../../domain/diagnosis/findings/outlook/failover-outlook';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import { text } from '../../domain/model/text';
 import type { Section } from './document';
 

@@ -1,6 +1,7 @@
 import { inspectContainer } from '../../docker/containers/containers';
 import type { Engine } from '../../docker/engine';
 import { readFile } from '../../docker/files/files';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { errorMessage, Failure, withCause } from '../../domain/model/failure';
 import { shortId } from '../../domain/model/format';
 import { maskCommand } from '../../domain/model/mask';
@@ -11,7 +12,6 @@ import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, nodeAt } from '../../domain/model/topology';
 import { withoutRelay } from '../../domain/topologies/create/loopback-relay';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import type { TopologySource } from '../../monitor/topology-source';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';

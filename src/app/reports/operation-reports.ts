@@ -17,13 +17,10 @@ import {
   programTable,
 } from '../../domain/clients/programs/program-impact';
 import { programsOutcome } from '../../domain/clients/programs/programs-outcome';
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
-import type { Check } from '../../domain/model/checks';
 import { formatCount, formatDuration } from '../../domain/model/format';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
-import { type Text, text } from '../../domain/model/text';
-import { type Cell, type Document, note, type Section, type SectionPart, stamp } from './document';
-import { conditionSections } from './failover-conditions';
+import { text } from '../../domain/model/text';
+import { after, type Cell, type Document, note, type Section, type SectionPart, stamp } from './document';
 
 /**
  * Reports a drill: how clients were affected, what they were told, what happened meanwhile, and the lessons from it.
@@ -155,40 +152,3 @@ function impactRows({ master, waits, acknowledged, lost }: ClientImpact): Cell[]
 
 const toldRows = ({ master, refusals }: ClientImpact): Cell[][] =>
   refusals.map(({ words, times }) => [master, formatCount(times), words]);
-
-export const after = (ms: number): Text => text('{0} s', `+${(Math.max(0, ms) / 1000).toFixed(2)}`);
-
-/** Reports a topology's verification: every check with its evidence, as the servers worded it. */
-export function verifyDocument(
-  topologyName: string,
-  checks: readonly Check[],
-  at: number,
-  writes = true,
-  conditions: readonly FailoverCondition[] = [],
-): Document {
-  return {
-    heading: topologyName,
-    lead: [...checksVerdict(checks, writes), text('Verified {0}.', stamp(at))],
-    sections: [
-      ...checks.map(
-        (check): Section => ({
-          title: checkTitle(check),
-          parts: [{ kind: 'lines', lines: check.evidence }],
-        }),
-      ),
-      ...conditionSections(conditions),
-    ],
-  };
-}
-
-export function checksVerdict(checks: readonly Check[], writes: boolean): Text[] {
-  const failed = checks.filter((check) => check.outcome === 'failed').length;
-  const verdict =
-    failed === 0
-      ? text('All {0} checks passed.', checks.length)
-      : text('{0} of {1} checks failed.', failed, checks.length);
-  return [verdict, ...(writes ? [] : [text('Writes were not checked.')])];
-}
-
-export const checkTitle = ({ what, outcome }: Check): Text =>
-  text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);

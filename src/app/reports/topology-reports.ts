@@ -1,21 +1,21 @@
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
 import type { TimelineEntry } from '../../domain/diagnosis/timeline/entry';
 import { publishedAt } from '../../domain/model/addresses/addresses';
 import type { Check } from '../../domain/model/checks';
 import { warningFor } from '../../domain/model/conditions';
 import { shortId } from '../../domain/model/format';
 import { describeNode, describeShape } from '../../domain/model/health/describe';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { nameList, type Text, text } from '../../domain/model/text';
 import { addressOf } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import type { Wiring } from '../../domain/topologies/explain/wiring';
 import { withMissingNodes } from '../../domain/topologies/export/current-spec';
-import { type Document, note, type Section, type SectionPart, stamp } from './document';
+import { after, type Document, note, type Section, type SectionPart, stamp } from './document';
 import { explainedConfig, type ReadNode } from './explained-config';
 import { conditionSections } from './failover-conditions';
-import { after, checksVerdict, checkTitle } from './operation-reports';
 import { quotedReplies } from './quoted-replies';
+import { checksVerdict, checkTitle } from './verify-report';
 
 /** How a topology is set up at one time. */
 export interface Setup {

@@ -24,7 +24,7 @@ import type { Application } from '../application';
 import type { Seed } from '../backup/seed';
 import { withFreePorts } from '../create/create';
 import { movedPorts, type PortNeeds } from '../create/wanted-ports';
-import { interruptedDrillNotes } from '../drill/interrupted-drills';
+import { interruptedDrillNotes } from '../topologies';
 import { unstoppable } from './run-cleanup';
 import {
   adoptTemporary,

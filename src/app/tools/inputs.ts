@@ -1,8 +1,8 @@
 import * as z from 'zod/mini';
 import { MAX_FAULT_MS, USUAL_FAULT_MS } from '../../domain/clients/faults/fault-duration';
-import { CLIENT_PLACES } from '../../domain/diagnosis/client-access/client-access';
 import { Failure } from '../../domain/model/failure';
 import { DEFAULT_IMAGE } from '../../domain/model/images/official-images';
+import { CLIENT_PLACES } from '../../domain/model/observed/client-access';
 import { type Text, text } from '../../domain/model/text';
 import {
   MAX_PROBLEMS,

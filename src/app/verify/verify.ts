@@ -1,6 +1,6 @@
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
 import { type Check, failedCheck } from '../../domain/model/checks';
 import type { OperationContext } from '../../domain/model/operation-context';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { isRestoring, lockedOut } from '../../operations/lockout/admit-clients';

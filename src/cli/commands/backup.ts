@@ -8,16 +8,12 @@ import {
   selectBackup,
 } from '../../app/proposals/restore';
 import { type BackupList, listBackups } from '../../docker/volumes/volumes';
+import type { Backup } from '../../domain/model/backup';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes, formatCount } from '../../domain/model/format';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import {
-  type Backup,
-  suggestedBackupName,
-  totalBytes,
-  totalKeys,
-} from '../../domain/topologies/backup/backup';
+import { suggestedBackupName, totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
 import { nextCommand } from '../advice';
 import { type Invocation, isAgreed, perform, READS } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../options';

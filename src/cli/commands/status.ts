@@ -10,8 +10,8 @@ import {
   plainGaps,
   plainTopology,
 } from '../../app/plain-topology';
-import { CLIENT_PLACES, type ClientPlace } from '../../domain/diagnosis/client-access/client-access';
 import { describeGaps } from '../../domain/diagnosis/findings/inputs';
+import { CLIENT_PLACES, type ClientPlace } from '../../domain/model/observed/client-access';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { inCommands } from '../advice';
 import { lineOf, partsOf } from '../arguments/typed-line';

@@ -1,13 +1,15 @@
 import {
   accessAnswer,
   CLIENT_IN,
-  CLIENT_PLACES,
-  type ClientAccess,
-  type ClientPlace,
   CURE_FOR,
   cureParts,
   failingPlace,
 } from '../../domain/diagnosis/client-access/client-access';
+import {
+  CLIENT_PLACES,
+  type ClientAccess,
+  type ClientPlace,
+} from '../../domain/model/observed/client-access';
 import { say } from '../output';
 import { sentenceLines, withSentences } from './wrap-lines';
 

@@ -1,10 +1,10 @@
 import {
   decisiveCondition,
-  type FailoverCondition,
   failoverCaveat,
   failoverOutlook,
   outcomeWords,
 } from '../../domain/diagnosis/findings/outlook/failover-outlook';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { Health } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { SIGNS, say } from '../output';

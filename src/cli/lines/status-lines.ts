@@ -1,16 +1,11 @@
 import { startCaveat } from '../../domain/compose/describe-start';
 import type { NextStart } from '../../domain/compose/next-start';
-import {
-  alarmingPlace,
-  type ClientAccess,
-  type ClientPlace,
-  failingPlace,
-  SHUT_OUT,
-} from '../../domain/diagnosis/client-access/client-access';
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
+import { alarmingPlace, failingPlace, SHUT_OUT } from '../../domain/diagnosis/client-access/client-access';
 import { findingsToRepair } from '../../domain/diagnosis/repair/rounds';
 import { discoveredCapabilities } from '../../domain/model/capabilities';
 import { isToldIn } from '../../domain/model/health/topology-health';
+import type { ClientAccess, ClientPlace } from '../../domain/model/observed/client-access';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { Health, TopologySnapshot } from '../../domain/model/snapshot';
 import { isReadOnly, sourceCan } from '../../domain/model/sources';

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type Dockerode from 'dockerode';
-import { serviceOf } from '../../domain/diagnosis/grouping/compose';
 import { HOST_NAME } from '../../domain/model/addresses/addresses';
+import { serviceOf } from '../../domain/model/compose-labels';
 import { shortContainerId } from '../../domain/model/format';
 import type { ContainerFacts, ContainerState } from '../../domain/model/snapshot';
 import { holderName, sharesNetwork } from '../../domain/model/spec';
@@ -244,3 +244,18 @@ export const replacementName = (name: string, oldId: string): string =>
 /** Whether a container was created to replace another one, but has not got that one's name yet. */
 export const isReplacementFor = ({ name, state }: ContainerFacts, oldId: string): boolean =>
   state === 'created' && name.endsWith(replacementName('', oldId));
+
+/**
+ * Whether to ignore a container because another one represents it: while a container is being recreated, two exist. The
+ * one that was set aside counts until the new one has started.
+ */
+export function isDouble({ facts }: ContainerRow, rows: readonly ContainerRow[]): boolean {
+  const name = nameBefore(facts.name, facts.id);
+  if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
+  return (
+    facts.state === 'created' &&
+    rows.some(
+      (r) => nameBefore(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
+    )
+  );
+}

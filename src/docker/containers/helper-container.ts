@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { throwIfCancelled } from '../../domain/model/failure';
 import { shortContainerId } from '../../domain/model/format';
 import { text } from '../../domain/model/text';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { timeLimits } from '../../time-limits';
 import { type Engine, request } from '../engine';
 import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';

@@ -6,6 +6,7 @@ import {
   scriptedStart,
   withoutBundled,
 } from '../../domain/model/config/bundled-modules';
+import { DATA_CONF } from '../../domain/model/config/node-paths';
 import { withMastersShardIds } from '../../domain/model/config/shard-ids';
 import { Failure } from '../../domain/model/failure';
 import type { BundledModules } from '../../domain/model/observed/evidence';
@@ -13,7 +14,6 @@ import { sharesNetwork } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { getOrCreate } from '../../domain/model/util/cache';
 import { withLoaderRights } from '../../domain/topologies/create/acl';
-import { DATA_CONF } from '../../domain/topologies/create/plan-topology';
 import type { Engine } from '../engine';
 import { isNotFound, isRefusal } from '../engine-errors';
 import { replaceFile } from '../files/file-owners';

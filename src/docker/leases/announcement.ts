@@ -1,7 +1,7 @@
+import { areMoves } from '../../domain/model/slots/move';
 import type { Activity, Effects } from '../../domain/model/snapshot';
 import { isText } from '../../domain/model/text';
 import { isRecord, parseJson } from '../../domain/model/util/json';
-import { areMoves } from '../../domain/topologies/migration/moves';
 
 /** What the holder of a lease says about its operation, so that the views of other windows can explain its symptoms. */
 export interface Announcement extends Pick<Activity, 'doing' | 'effects'> {

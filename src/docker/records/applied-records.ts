@@ -3,11 +3,11 @@
  * volume, and the highest revision counts. Earlier releases ignore these volumes, but remove them with their topology.
  */
 
+import { machinesOf } from '../../domain/model/machines';
 import type { UnfinishedChange } from '../../domain/model/observed/unfinished-change';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { isRecord, parseJson } from '../../domain/model/util/json';
 import type { AppliedRecord } from '../../domain/topologies/apply/applied-record';
-import { machinesOf } from '../../domain/topologies/create/placement';
 import { imageProblem } from '../../domain/topologies/create/validate-spec';
 import type { Engine } from '../engine';
 import { isShape, LABEL, readSpec, writeTopologyLabels } from '../labels';

@@ -5,9 +5,9 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { LOCKOUT_PREFIX } from '../../domain/model/config/acl-rules';
 import type { TopologySnapshot, UnfinishedRestore } from '../../domain/model/snapshot';
 import { isRecord, parseJson } from '../../domain/model/util/json';
-import { LOCKOUT_PREFIX } from '../../domain/topologies/lockout/lockout';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
 import {

@@ -8,8 +8,8 @@
  * A topology without a mark is an ordinary one, so losing marks never costs data.
  */
 
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import type { TemporaryState } from '../../domain/model/snapshot';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import type { ContainerRow } from '../containers/container-row';
 import { listTopologyContainers, removeContainer } from '../containers/containers';
 import type { Engine } from '../engine';

@@ -1,8 +1,8 @@
 import Dockerode from 'dockerode';
 import type { Failure } from '../../domain/model/failure';
+import type { MachineFacts } from '../../domain/model/machines';
 import type { AbsentMachine } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';
-import type { MachineFacts } from '../../domain/topologies/create/placement';
 import type { Endpoint } from '../connection/endpoint';
 import { Engine } from '../engine';
 import { engineFailure } from '../engine-errors';

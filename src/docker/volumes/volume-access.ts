@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { createContainer } from '../containers/containers';
 import { removeNeverStarted } from '../containers/helper-container';
 import type { Engine } from '../engine';

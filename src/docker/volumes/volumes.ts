@@ -1,6 +1,6 @@
+import type { Backup } from '../../domain/model/backup';
 import { throwIfCancelled } from '../../domain/model/failure';
 import { text } from '../../domain/model/text';
-import type { Backup } from '../../domain/topologies/backup/backup';
 import { type Engine, request } from '../engine';
 import { engineWords, ignoreNotFound } from '../engine-errors';
 import { LABEL, readBackupLabel } from '../labels';

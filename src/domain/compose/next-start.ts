@@ -1,7 +1,5 @@
 import type { Place } from '../model/startup/traced';
 import type { Text } from '../model/text';
-import type { LintRule } from './rules';
-import type { ServerAtStake } from './servers-at-stake';
 
 /** What `docker compose down` and `up` would make of a topology, and how to change its files for the better. */
 export interface NextStart {
@@ -49,7 +47,7 @@ export const shownStart = ({
 });
 
 export interface StartProblem {
-  readonly rule: LintRule;
+  readonly rule: string;
   readonly what: Text;
   readonly losesData: boolean;
   /** The lines that cause it. */
@@ -127,4 +125,32 @@ export interface PatchedFile {
   readonly name: string;
   readonly before: string;
   readonly after: string;
+}
+
+export interface ServerAtStake {
+  readonly project: { readonly name: string; readonly folder: string };
+  readonly service: string;
+  /** The images that could load its files, the best first. */
+  readonly images: readonly string[];
+  /** Its `loadmodule` lines. */
+  readonly modules: readonly (readonly [string, ...string[]])[];
+  /** Where it saves, before and after the edit. */
+  readonly folders: readonly DataFolder[];
+}
+
+/** With the paths that a container sees. */
+export interface DataFolder {
+  readonly snapshotFile: string;
+  readonly appendOnlyManifest: string;
+  /** The possible data files that would outlast `down`. */
+  readonly kept: readonly KeptFile[];
+}
+
+export interface KeptFile {
+  readonly path: string;
+  readonly mount: {
+    readonly kind: 'bind' | 'volume' | 'fresh';
+    readonly source: string;
+    readonly target: string;
+  };
 }

@@ -6,34 +6,11 @@ import { groupBy } from '../model/util/group-by';
 import { dataFolder, settingText } from './checks/check-context';
 import { isRedis } from './checks/groups';
 import { changedMembers } from './edit/edit-effects';
+import type { DataFolder, ServerAtStake } from './next-start';
 import { mountAt } from './read/container-files';
-import type { Project, ServiceMount } from './read/model';
+import type { Project } from './read/model';
 import { directivesNamed, settingOf } from './read/service-start';
 import { isSame, isServer, type Member, memberOf, type Setup } from './setup';
-
-export interface ServerAtStake {
-  readonly project: Pick<Project, 'name' | 'folder'>;
-  readonly service: string;
-  /** The images that could load its files, the best first. */
-  readonly images: readonly string[];
-  /** Its `loadmodule` lines. */
-  readonly modules: readonly (readonly [string, ...string[]])[];
-  /** Where it saves, before and after the edit. */
-  readonly folders: readonly DataFolder[];
-}
-
-/** With the paths that a container sees. */
-export interface DataFolder {
-  readonly snapshotFile: string;
-  readonly appendOnlyManifest: string;
-  /** The possible data files that would outlast `down`. */
-  readonly kept: readonly KeptFile[];
-}
-
-export interface KeptFile {
-  readonly path: string;
-  readonly mount: Pick<ServiceMount, 'kind' | 'source' | 'target'>;
-}
 
 /**
  * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a

@@ -1,8 +1,9 @@
 import { isLocalhost } from '../model/addresses/addresses';
+import { isCommand } from '../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { hostOf, nodeAt, selfPeer } from '../model/topology';
-import { isCommand, subcommands } from './command-line';
+import { subcommands } from './command-line';
 import { toAscii } from './full-width';
 
 /** A node's address in the form that commands take. */

@@ -1,7 +1,8 @@
+import { decode } from '../model/parse/typed-command';
 import type { TopologySnapshot } from '../model/snapshot';
 import { addressOf, nodeAt } from '../model/topology';
 import { clusterIdOf } from './addresses';
-import { decode, splitLine } from './command-line';
+import { splitLine } from './command-line';
 
 /** A piece of a reply, and what to show after it. The pieces together are the printed reply. */
 export interface ReplyPart {

@@ -15,8 +15,6 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b
 
 const bytesOf = (words: string): number[] => [...new TextEncoder().encode(words)];
 
-export const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
-
 /**
  * Splits a line as redis-cli does; undefined if its quotes do not match. Unlike `configWords`, this keeps bytes that
  * are not text, and does not guess what a malformed line means.
@@ -39,13 +37,6 @@ export function splitLine(line: string): Uint8Array[] | undefined {
 /** A line that redis-cli splits into these words. */
 export const joinWords = (words: readonly string[]): string =>
   words.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : configString(word))).join(' ');
-
-/** Whether a command begins with one of these names, which are in capitals and may have several words. */
-export const isCommand = (words: readonly string[], ...names: readonly string[]): boolean =>
-  names.some((name) => name.split(' ').every((part, i) => words[i]?.toUpperCase() === part));
-
-export const hasOption = (words: readonly string[], ...options: readonly string[]): boolean =>
-  words.slice(1).some((word) => options.includes(word.toUpperCase()));
 
 /** The full names of some subcommands, which are separated by spaces. */
 export const subcommands = (command: string, names: string): string[] =>

@@ -1,7 +1,7 @@
+import { isCommand } from '../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { dataNodes } from '../model/topology';
 import { addressAt, addressWords, clusterIdOf, idAt } from './addresses';
-import { isCommand } from './command-line';
 
 export interface NodeCompletion {
   readonly name: string;

@@ -2,8 +2,6 @@ import { capabilities } from '../model/capabilities';
 import { hasOwnKey } from '../model/exercise/copied-keys';
 import {
   CLUSTER_MASTERS,
-  knows,
-  MASTER_NAME,
   MIN_SLOTS,
   mastersOf,
   replicasOf,
@@ -11,8 +9,10 @@ import {
   sentinelNodes,
   viewsOf,
 } from '../model/exercise/nodes';
-import { isReached, type StepId } from '../model/exercise/progress';
+import { isReached } from '../model/exercise/progress';
 import { failedMaster, isShort } from '../model/exercise/sentinel-goals';
+import type { StepId } from '../model/exercise-steps';
+import { MASTER_NAME } from '../model/exercise-steps';
 import { isBeingDemoted } from '../model/health/node-health';
 import { countSlots, type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
@@ -22,6 +22,7 @@ import {
   dataNodes,
   isAt,
   keysOf,
+  knows,
   masterOf,
   observedRole,
   ownSlots,

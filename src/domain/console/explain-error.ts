@@ -1,6 +1,7 @@
-import { knows, MASTER_NAME, sentinelNodes, viewsOf } from '../model/exercise/nodes';
-import { currentStep } from '../model/exercise/progress';
+import { sentinelNodes, viewsOf } from '../model/exercise/nodes';
 import { monitorsRightly } from '../model/exercise/sentinel-goals';
+import { currentStep, MASTER_NAME } from '../model/exercise-steps';
+import { isCommand } from '../model/parse/typed-command';
 import { SLOT_COUNT } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
 import { slotOwners } from '../model/slots/slot-owners';
@@ -8,6 +9,7 @@ import type { NodeSnapshot } from '../model/snapshot';
 import { text } from '../model/text';
 import {
   dataNodes,
+  knows,
   masterOf,
   nodeAt,
   observedRole,
@@ -19,7 +21,7 @@ import {
 import { userAction } from '../model/user-actions';
 import { closestWord } from '../model/util/closest-word';
 import { addressAt, addressWords, meantNode, nodeWithId, redirectionIn } from './addresses';
-import { isCommand, joinWords, type Typed } from './command-line';
+import { joinWords, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import { type Note, warning } from './entry';
 import { toAscii } from './full-width';

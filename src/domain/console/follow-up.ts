@@ -1,13 +1,22 @@
 import { isLocalhost } from '../model/addresses/addresses';
-import { knows, MASTER_NAME, SENTINEL_SETTINGS, sentinelNodes, viewsOf } from '../model/exercise/nodes';
-import { currentStep } from '../model/exercise/progress';
+import { SENTINEL_SETTINGS, sentinelNodes, viewsOf } from '../model/exercise/nodes';
+import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { isInLoop } from '../model/health/replica-chains';
+import { hasOption, isCommand } from '../model/parse/typed-command';
 import { SLOT_COUNT } from '../model/slot-ranges';
 import type { NodeSnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { masterOf, nodeAt, observedRole, ownSlots, rootMaster, sentinelsMaster } from '../model/topology';
+import {
+  knows,
+  masterOf,
+  nodeAt,
+  observedRole,
+  ownSlots,
+  rootMaster,
+  sentinelsMaster,
+} from '../model/topology';
 import { addressWords, nodeWithId, wrongAddress } from './addresses';
-import { hasOption, isCommand, joinWords, type Typed } from './command-line';
+import { joinWords, type Typed } from './command-line';
 import { info, type Note, warning } from './entry';
 import { withSoundAdvice } from './suggestions';
 

@@ -1,7 +1,8 @@
 import { distance } from 'fastest-levenshtein';
 import { isSecretName, MASK, maskArguments, maskSecrets } from '../model/mask';
-import { decode, isCommand, joinWords, splitLine } from './command-line';
-import type { TypedReply } from './print-reply';
+import type { TypedReply } from '../model/parse/typed-command';
+import { decode, isCommand } from '../model/parse/typed-command';
+import { joinWords, splitLine } from './command-line';
 
 /** A typed line as it may be shown and stored. */
 export interface MaskedLine {

@@ -1,7 +1,8 @@
 import { lossByFollowing } from '../diagnosis/repair/discarded-data';
+import { hasOption, isCommand } from '../model/parse/typed-command';
 import { type Text, text } from '../model/text';
 import { keysOf, nodeAt, observedRole, selfPeer } from '../model/topology';
-import { hasOption, isCommand, subcommands, type Typed } from './command-line';
+import { subcommands, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 
 /** Why a command belongs in a terminal; undefined if the console can run it. */

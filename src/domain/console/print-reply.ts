@@ -1,13 +1,7 @@
+import type { TypedReply } from '../model/parse/typed-command';
+import { decode, isCommand } from '../model/parse/typed-command';
 import { terminalText } from '../model/quoting';
-import { decode, isCommand, subcommands } from './command-line';
-
-/** A reply with its type, which client libraries drop: redis-cli prints a status as OK, and a string as "OK". */
-export type TypedReply =
-  | { readonly kind: 'status' | 'error' | 'integer'; readonly value: string }
-  | { readonly kind: 'nil' }
-  | { readonly kind: 'string'; readonly bytes: Uint8Array }
-  /** `items` has fewer than `length` if the reply was cut. */
-  | { readonly kind: 'array'; readonly length: number; readonly items: TypedReply[] };
+import { subcommands } from './command-line';
 
 /** Commands whose reply redis-cli prints without quotes or escapes. */
 const PLAIN_TEXT = [

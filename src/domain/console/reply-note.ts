@@ -1,7 +1,8 @@
+import { isCommand } from '../model/parse/typed-command';
 import { text } from '../model/text';
 import { keysOf, observedRole, rootMaster } from '../model/topology';
 import { readableText } from './annotate';
-import { isCommand, type Typed } from './command-line';
+import type { Typed } from './command-line';
 import { info, type Note } from './entry';
 import { unknownMasterName } from './explain-error';
 

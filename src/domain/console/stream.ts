@@ -1,5 +1,5 @@
 import { MASK, maskSecrets } from '../model/mask';
-import { isCommand } from './command-line';
+import { isCommand } from '../model/parse/typed-command';
 
 /** A stream ends by itself after this many messages or minutes: MONITOR slows a server down, and is easily forgotten. */
 export const STREAM_LIMITS = { messages: 10_000, minutes: 10, atOnce: 6 } as const;

@@ -1,17 +1,17 @@
 import {
   CLUSTER_MASTERS,
-  knows,
-  MASTER_NAME,
   MIN_SLOTS,
   replicasOf,
   SENTINEL_SETTINGS,
   sentinelNodes,
   viewsOf,
 } from '../model/exercise/nodes';
-import { currentStep } from '../model/exercise/progress';
+import { currentStep, MASTER_NAME } from '../model/exercise-steps';
+import { decode, hasOption, isCommand } from '../model/parse/typed-command';
 import { countSlots, SLOT_COUNT, type SlotRange, slotsInBoth } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import {
+  knows,
   nodeAt,
   observedRole,
   ownSlots,
@@ -20,7 +20,7 @@ import {
   votingMasters,
 } from '../model/topology';
 import { nodeWithId } from './addresses';
-import { decode, hasOption, isCommand, splitLine, subcommands, type Typed } from './command-line';
+import { splitLine, subcommands, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import type { Note } from './entry';
 

@@ -1,4 +1,4 @@
-import { currentStep, nextExercise } from './exercise/progress';
+import { currentStep, nextExercise } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';

@@ -6,7 +6,7 @@
 
 import { isLoadingData } from './answers/node-answers';
 import { isStopped } from './capabilities';
-import { currentStep, isBeingWired } from './exercise/progress';
+import { currentStep, isBeingWired } from './exercise-steps';
 import { Failure, type FailureAction } from './failure';
 import { describeMissing } from './health/describe-missing';
 import { wasStopped } from './health/node-health';

@@ -352,3 +352,13 @@ export const hasChosenNodes = ({ origin, exercise }: TopologySnapshot): boolean 
 export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
   hasChosenNodes(snapshot) &&
   !snapshot.nodes.some(({ id, shard }) => shard === master.shard && id !== master.id);
+
+/** The only node that answers as master; undefined if there is none or several. */
+export function onlyMaster({ nodes }: TopologySnapshot): NodeSnapshot | undefined {
+  const masters = nodes.filter((n) => observedRole(n) === 'master');
+  return masters.length === 1 ? masters[0] : undefined;
+}
+
+/** Whether a cluster node has completed its handshake with another. */
+export const knows = ({ answer }: NodeSnapshot, other: NodeSnapshot): boolean =>
+  answer.kind === 'data' && (answer.cluster?.peers.some(({ id }) => id === selfPeer(other)?.id) ?? false);

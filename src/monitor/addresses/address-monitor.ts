@@ -6,6 +6,7 @@ import { text } from '../../domain/model/text';
 import { Emitter } from '../../domain/model/util/emitter';
 import type { NodeConnection } from '../../redis/connection';
 import type { Target } from '../../redis/dial';
+import type { EngineSessions } from '../engine-sessions';
 import type { NamespaceEntry } from '../kubernetes/namespace-entry';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 import { roundMs } from '../polling';
@@ -247,3 +248,7 @@ const outline = (topologies: readonly TopologySnapshot[]): string =>
     )
     .sort()
     .join();
+
+/** The monitor of the servers that a window watches by address, if it has one. */
+export const addressMonitorOf = ({ addresses }: EngineSessions): AddressMonitor | undefined =>
+  addresses?.monitor instanceof AddressMonitor ? addresses.monitor : undefined;

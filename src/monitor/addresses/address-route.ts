@@ -5,8 +5,8 @@ import {
   idsIn,
   kindOfAnswer,
   type LiveAnswer,
-  type OwnAddress,
 } from '../../domain/diagnosis/grouping/sighting';
+import type { OwnAddress } from '../../domain/model/addresses/node-address';
 import { type Place, placeName } from '../../domain/model/addresses/server-url';
 import { ownViews } from '../../domain/model/answers/node-answers';
 import { errorMessage, Failure } from '../../domain/model/failure';

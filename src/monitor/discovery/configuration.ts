@@ -1,7 +1,7 @@
-import type { Monitored } from '../../domain/diagnosis/grouping/sighting';
 import { type Directive, directivesIn, lastOf, sentinelLines } from '../../domain/model/config/directives';
 import type { Login } from '../../domain/model/secrets';
 import type { Persistence } from '../../domain/model/spec';
+import type { Monitored } from '../../domain/model/startup/container';
 
 /** The parts of a server's configuration that discovery needs. */
 export interface Configuration {

@@ -1,5 +1,4 @@
 import { type ContainerRow, nameBefore } from '../../docker/containers/container-row';
-import { serviceOf } from '../../domain/diagnosis/grouping/compose';
 import { mentionKey } from '../../domain/diagnosis/grouping/peer-references';
 import {
   idsIn,
@@ -8,6 +7,7 @@ import {
   publishedPort,
   type ServerRecord,
 } from '../../domain/diagnosis/grouping/sighting';
+import { serviceOf } from '../../domain/model/compose-labels';
 import type { Answer, ContainerFacts } from '../../domain/model/snapshot';
 import { SENTINEL_PORT, type Startup } from './startup';
 

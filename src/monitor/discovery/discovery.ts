@@ -1,4 +1,4 @@
-import { type ContainerRow, isReplacementFor, nameBefore } from '../../docker/containers/container-row';
+import { type ContainerRow, isDouble, nameBefore } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { LABEL } from '../../docker/labels';
 import { discoveredTopology } from '../../domain/diagnosis/grouping/discovered-topology';
@@ -8,13 +8,12 @@ import { isStartedThere } from '../../domain/diagnosis/grouping/same-server';
 import { namespaceOf } from '../../domain/diagnosis/grouping/sighting';
 import { isLocalhost } from '../../domain/model/addresses/addresses';
 import { errorMessage } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
 import type { Login } from '../../domain/model/secrets';
 import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { getOrCreate } from '../../domain/model/util/cache';
 import { groupBy } from '../../domain/model/util/group-by';
-import type { Connections } from '../../redis/connection-pool';
 import type { TlsIdentity } from '../../redis/tls';
+import type { Discoverer, DiscoveryOptions, ServerPlace } from '../discoverer';
 import { connectionKey } from '../server-target';
 import { Certificates } from './certificates';
 import type { TlsFilePaths } from './configuration';
@@ -22,30 +21,17 @@ import { DiscoveredContainer, type DiscoveredServer } from './discovered-contain
 import { DiscoveryProbes } from './discovery-probes';
 import { hostAddressesOf, inNetworkOf, ourServers } from './engine-sightings';
 import { identify } from './identity';
-import { SavedLogins, type SecretStore } from './saved-logins';
-
-interface FinderOptions {
-  readonly connections: Connections;
-  readonly secrets: SecretStore;
-  readonly settings: () => DiscoverySettings;
-  readonly log: Log;
-  readonly now: () => number;
-  /** Servers were discovered, or the nodes' references to each other changed: list the topologies again. */
-  readonly onChange: () => void;
-}
+import { SavedLogins } from './saved-logins';
 
 /** How often to compare the saved logins with the engine's containers: once a day, ms. */
 const COMPARE_MS = 86_400_000;
-
-/** Identifies a server in the way a snapshot does. */
-type ServerPlace = Pick<NodeSnapshot, 'container' | 'port'>;
 
 /**
  * Discovers servers that this extension did not create, and keeps their latest answers. It only reads from them, over
  * the same connection that is later used for polling.
  */
-export class Discovery {
-  readonly #options: FinderOptions;
+export class Discovery implements Discoverer {
+  readonly #options: DiscoveryOptions;
   readonly #logins: SavedLogins;
   readonly #certificates: Certificates;
   readonly #inquiries: DiscoveryProbes;
@@ -56,7 +42,7 @@ export class Discovery {
   /** When the saved logins were last compared with the engine's containers, ms since 1970. */
   #comparedAt = 0;
 
-  constructor(options: FinderOptions) {
+  constructor(options: DiscoveryOptions) {
     this.#options = options;
     this.#logins = new SavedLogins(options.secrets, options.now);
     this.#certificates = new Certificates(options.now);
@@ -67,7 +53,6 @@ export class Discovery {
     });
   }
 
-  /** Sets the engine to search; undefined for none. */
   use(engine: Engine | undefined): void {
     this.#engine = engine;
     this.#comparedAt = 0;
@@ -79,19 +64,16 @@ export class Discovery {
     return this.#options.settings().enabled;
   }
 
-  /** Whether containers are being examined. */
   get busy(): boolean {
     return this.#inquiries.busy;
   }
 
-  /** Whether a connection is in use by discovery, given its key. Others must not close it. */
   isUsing(key: string): boolean {
     const at = key.lastIndexOf(':');
     const one = this.#cases.get(key.slice(0, at));
     return one !== undefined && (one.examining || one.servers.has(Number(key.slice(at + 1))));
   }
 
-  /** Updates the known containers. @param mayAsk whether new ones may be examined now */
   look(rows: readonly ContainerRow[], mayAsk: boolean): void {
     const { ignore } = this.#options.settings();
     const present = new Map(
@@ -121,16 +103,10 @@ export class Discovery {
     if (mayAsk) this.#inquiries.begin(this.#cases.values());
   }
 
-  /**
-   * Waits for examinations in progress, for at most the given time, ms.
-   * @param which `all` includes containers whose command names no server, such as those with a process supervisor
-   * @returns whether there were any
-   */
   settle(mostMs: number, which: 'likely' | 'all' = 'likely'): Promise<boolean> {
     return this.#inquiries.settle(mostMs, which);
   }
 
-  /** The topologies formed by the discovered servers, according to their latest answers. */
   topologies(
     rows: readonly ContainerRow[],
     ours: readonly TopologySnapshot[],
@@ -184,50 +160,39 @@ export class Discovery {
     return made;
   }
 
-  /** From the next listing on, the servers of these containers are one topology with this name. */
   nameMembers(name: string, containers: readonly string[]): void {
     this.#named.set(name, containers);
   }
 
-  /** The container with this name, if it has a server. It need not be part of a topology. */
   containerNamed(name: string): ContainerFacts | undefined {
     return this.#servers().find(({ home }) => home.row.facts.name === name)?.home.row.facts;
   }
 
-  /** The names of the stopped containers that seem to be servers. */
   get stoppedNames(): string[] {
     return [...this.#cases.values()].flatMap(({ row: { facts } }) =>
       facts.state === 'exited' ? [facts.name] : [],
     );
   }
 
-  /** A server answered, or failed to. */
   took(node: ServerPlace, answer: Answer): void {
     if (this.#serverAt(node)?.take(answer)) this.#options.onChange();
   }
 
-  /** The login for a server: entered by the user, or found in its configuration. */
   async loginOf(node: ServerPlace): Promise<Login | undefined> {
     const server = this.#serverAt(node);
     return server && this.#loginOf(server);
   }
 
-  /** How to verify a server over TLS, or undefined if it is reached without TLS. @throws Failure */
   async identityOf(node: ServerPlace): Promise<TlsIdentity | undefined> {
     const server = this.#serverAt(node);
     return server && this.#identityOf(server);
   }
 
-  /** The paths of a server's TLS files in its container, if it uses TLS. */
   tlsFilesOf(node: ServerPlace): TlsFilePaths | undefined {
     const server = this.#serverAt(node);
     return server?.tls && server.home.startup?.tls?.files;
   }
 
-  /**
-   * Uses a login the user entered. {@link keepLogin} or {@link discardLogin} must follow, depending on whether it
-   * worked.
-   */
   tryLogin(node: ServerPlace, login: Login): void {
     const server = this.#serverAt(node);
     if (server) this.#logins.attempt(connectionKey(server.node), login);
@@ -243,7 +208,6 @@ export class Discovery {
     if (server) this.#logins.discard(connectionKey(server.node));
   }
 
-  /** Transfers a login to a recreated container with the same data. */
   copyLogin({ container, port }: ServerPlace, newContainerId: string): Promise<void> {
     const made = { port, container: container && { ...container, id: newContainerId } };
     return this.#logins.copy(connectionKey({ port, container }), connectionKey(made));
@@ -296,15 +260,6 @@ function forgetCrossedAnswers(servers: readonly DiscoveredServer[]): void {
       for (const { server } of same) server.answer = undefined;
 }
 
-/** The user's settings for discovery. */
-export interface DiscoverySettings {
-  readonly enabled: boolean;
-  /** Names of containers to ignore; `*` matches any characters. */
-  readonly ignore: readonly string[];
-  /** Lists of the names of containers that form one topology each, whatever their servers say. */
-  readonly together?: readonly (readonly string[])[];
-}
-
 const NAME = /redis|valkey|keydb|sentinel/i;
 
 /** The default ports of servers and sentinels, and the ports that tutorials commonly use for clusters. */
@@ -315,21 +270,6 @@ export function mayBeServer({ facts, command, ports, rawLabels }: ContainerRow):
   // A temporary helper container of ours, such as a server that reads a backup.
   if (LABEL.held in rawLabels || LABEL.probe in rawLabels) return false;
   return NAME.test(facts.image) || NAME.test(command) || ports.some(({ inside }) => PORTS.has(inside));
-}
-
-/**
- * Whether to ignore a container because another one represents it: while a container is being recreated, two exist. The
- * one that was set aside counts until the new one has started.
- */
-export function isDouble({ facts }: ContainerRow, rows: readonly ContainerRow[]): boolean {
-  const name = nameBefore(facts.name, facts.id);
-  if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
-  return (
-    facts.state === 'created' &&
-    rows.some(
-      (r) => nameBefore(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
-    )
-  );
 }
 
 /** Whether the user's settings exclude a container. @param ignore container names; `*` matches any characters */

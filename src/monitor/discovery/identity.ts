@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { projectOf, serviceOf } from '../../domain/diagnosis/grouping/compose';
 import type { Group } from '../../domain/diagnosis/grouping/group-servers';
 import type { ServerRecord } from '../../domain/diagnosis/grouping/sighting';
+import { projectOf, serviceOf } from '../../domain/model/compose-labels';
 
 /** A discovered topology's stable id and display name. */
 interface TopologyIdentity {

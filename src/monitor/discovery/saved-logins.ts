@@ -1,18 +1,5 @@
 import type { Login } from '../../domain/model/secrets';
-
-/** Stores passwords entered by the user. In the editor, this is VS Code's secret storage. */
-export interface SecretStore {
-  get(key: string): PromiseLike<string | undefined>;
-  store(key: string, value: string): PromiseLike<void>;
-  delete(key: string): PromiseLike<void>;
-}
-
-/** Stores nothing. */
-export const NO_SECRETS: SecretStore = {
-  get: async () => undefined,
-  store: async () => {},
-  delete: async () => {},
-};
+import type { SecretStore } from '../discoverer';
 
 /**
  * Logins entered by the user. A new one is used even before it is saved. Servers are identified by container id and

@@ -1,5 +1,6 @@
 import { readFile } from '../../docker/files/files';
 import { valueIn } from '../../domain/model/config/directives';
+import { DATA_CONF } from '../../domain/model/config/node-paths';
 import { monitoredName } from '../../domain/model/health/node-health';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
@@ -7,7 +8,6 @@ import { text } from '../../domain/model/text';
 import type { Running } from '../../domain/topologies/apply/plan-apply';
 import { withoutReleased } from '../../domain/topologies/apply/plan-size';
 import type { NodeSettings, Values, WantedSetting } from '../../domain/topologies/apply/settings';
-import { DATA_CONF } from '../../domain/topologies/create/plan-topology';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';

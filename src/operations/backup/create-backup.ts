@@ -5,6 +5,7 @@ import { exec } from '../../docker/exec/exec';
 import { copyFile, fileSize, readBeginning } from '../../docker/files/files';
 import { filesLabels, LABEL, recordLabels } from '../../docker/labels';
 import { createVolume, listBackups, listBackupVolumes, removeVolume } from '../../docker/volumes/volumes';
+import type { Backup, BackupShard } from '../../domain/model/backup';
 import { errorMessage, existing, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
 import type { OperationContext } from '../../domain/model/operation-context';
@@ -12,8 +13,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot
 import { text } from '../../domain/model/text';
 import { containerOf, observedRole } from '../../domain/model/topology';
 import {
-  type Backup,
-  type BackupShard,
   backupNameProblem,
   backupVolume,
   DUMP_FILE,

@@ -5,13 +5,13 @@ import { basename, join, resolve } from 'node:path';
 import type { Engine } from '../../docker/engine';
 import { downloadFile, fileChecksum } from '../../docker/files/file-streams';
 import { listLocalImages } from '../../docker/images/images';
+import type { Backup } from '../../domain/model/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
 import { DEFAULT_IMAGE } from '../../domain/model/images/official-images';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
 import {
-  type Backup,
   backupVolume,
   DUMP_FILE,
   isRdbName,

@@ -1,5 +1,6 @@
 /** Keys that a master had in slots of other masters when it was backed up. */
 
+import type { BackupShard } from '../../domain/model/backup';
 import { formatCount } from '../../domain/model/format';
 import { memoryOf } from '../../domain/model/memory-limits';
 import { eachSlot, rangesOf, SLOT_COUNT, type SlotRange, slotsWithout } from '../../domain/model/slot-ranges';
@@ -7,7 +8,6 @@ import { keySlotOfBytes } from '../../domain/model/slots/key-slot';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { ownSlots } from '../../domain/model/topology';
-import type { BackupShard } from '../../domain/topologies/backup/backup';
 import type { ServerAccess } from '../../monitor/roles';
 import { askStrandedKeys } from '../../redis/query-stranded-keys';
 import { infoOf, keyCounts, scanKeys } from '../keys/keyspace';

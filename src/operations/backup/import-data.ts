@@ -5,6 +5,7 @@ import { uploadFile } from '../../docker/files/file-streams';
 import { filesLabels, LABEL } from '../../docker/labels';
 import { beginWork } from '../../docker/leases/work-lease';
 import { createVolume } from '../../docker/volumes/volumes';
+import type { BackupShard } from '../../domain/model/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
 import { atLeast, versionOf } from '../../domain/model/images/server-version';
@@ -13,7 +14,6 @@ import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import {
   APPEND_ONLY_FILE,
-  type BackupShard,
   backupVolume,
   DUMP_FILE,
   type Snapshots,

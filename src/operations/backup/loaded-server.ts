@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files/files';
+import type { BackupShard } from '../../domain/model/backup';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { memoryOf } from '../../domain/model/memory-limits';
 import { parseInfo } from '../../domain/model/parse/info';
@@ -10,7 +11,6 @@ import { randomPassword } from '../../domain/model/secrets';
 import { type Text, text } from '../../domain/model/text';
 import {
   APPEND_ONLY_FILE,
-  type BackupShard,
   backupVolume,
   DUMP_FILE,
   SAVED_DIR,

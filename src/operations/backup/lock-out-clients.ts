@@ -1,6 +1,7 @@
 /** Keeps clients from reading and writing while a topology's data is replaced (domain/topologies/lockout/lockout.ts). */
 
 import { beginLockout, type RestoreRecord } from '../../docker/records/restore-records';
+import { LOCKOUT_PREFIX } from '../../domain/model/config/acl-rules';
 import { parseUsers, rolesIn } from '../../domain/model/config/server-settings';
 import { errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
@@ -11,7 +12,6 @@ import {
   admissionCommands,
   denyingRules,
   type KnownCommand,
-  LOCKOUT_PREFIX,
   lockoutCommands,
   unsavableRules,
 } from '../../domain/topologies/lockout/lockout';

@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { exec } from '../../docker/exec/exec';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { containerOf, masterOf } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/roles';
 import { fieldOf, infoOf, listOf, type Server, scanKeys, settingOf, sum, tryIn } from '../keys/keyspace';
 import { settleAll } from '../nodes/wait';

@@ -1,6 +1,6 @@
+import type { BackupShard } from '../../domain/model/backup';
 import { Failure } from '../../domain/model/failure';
 import { type Text, text } from '../../domain/model/text';
-import type { BackupShard } from '../../domain/topologies/backup/backup';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import type { Libraries } from '../keys/beside-keys';

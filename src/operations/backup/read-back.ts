@@ -1,10 +1,11 @@
 import type { Engine } from '../../docker/engine';
 import { exec } from '../../docker/exec/exec';
+import type { BackupShard } from '../../domain/model/backup';
 import { Failure } from '../../domain/model/failure';
 import { formatCount } from '../../domain/model/format';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
-import { type BackupShard, type Snapshots, shardPath } from '../../domain/topologies/backup/backup';
+import { type Snapshots, shardPath } from '../../domain/topologies/backup/backup';
 import type { Server } from '../keys/keyspace';
 import { settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';

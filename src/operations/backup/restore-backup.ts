@@ -9,17 +9,13 @@ import {
 } from '../../docker/records/restore-records';
 import { listBackups, removeVolume } from '../../docker/volumes/volumes';
 import { SENDER_KEY } from '../../domain/clients/traffic/sample-traffic';
+import type { Backup } from '../../domain/model/backup';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { refuseLoss } from '../../domain/model/loss';
 import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { randomPassword } from '../../domain/model/secrets';
 import { type Text, text } from '../../domain/model/text';
-import {
-  type Backup,
-  nameBeforeRestore,
-  type Snapshots,
-  totalKeys,
-} from '../../domain/topologies/backup/backup';
+import { nameBeforeRestore, type Snapshots, totalKeys } from '../../domain/topologies/backup/backup';
 import { withAllowedSizes } from '../../domain/topologies/create/validate-spec';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { choosePorts } from '../create/choose-ports';

@@ -12,6 +12,7 @@ import { markTemporary } from '../../docker/records/temporary-marks';
 import { HOST_NAME } from '../../domain/model/addresses/addresses';
 import { hostAddresses } from '../../domain/model/addresses/subnets';
 import { assertChecks } from '../../domain/model/checks';
+import { COMPLETE_MARK, DATA_DIR } from '../../domain/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { onUntestedVersion } from '../../domain/model/images/untested-version';
 import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
@@ -29,16 +30,11 @@ import { type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import { knowsRules } from '../../domain/topologies/create/acl';
 import { firstOnEachMachine } from '../../domain/topologies/create/placement';
-import {
-  COMPLETE_MARK,
-  DATA_DIR,
-  type Plan,
-  planTopology,
-} from '../../domain/topologies/create/plan-topology';
+import { type Plan, planTopology } from '../../domain/topologies/create/plan-topology';
 import { rejectedLine } from '../../domain/topologies/create/rejected-line';
 import { canLockOut } from '../../domain/topologies/create/seed-lockout';
 import { specProblems } from '../../domain/topologies/create/validate-spec';
-import { writeExercise } from '../../monitor/exercise-volumes';
+import { writeExercise } from '../../monitor/exercise-records';
 import { withReachableClients } from '../../monitor/reachability';
 import type { Provisioner, TopologyReader } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';

@@ -1,6 +1,7 @@
 import { startContainer, stopContainer } from '../../docker/containers/containers';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files/files';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { answeredIn, configSignature } from '../../domain/model/parse/cluster-nodes';
@@ -9,7 +10,6 @@ import type { ClusterView } from '../../domain/model/snapshot';
 import type { ClusterSpec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { allotSlots, formedCommands, mastersTakeOver } from '../../domain/topologies/create/cluster-config';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { type Reply, ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
 import { SERVER_GID, SERVER_UID } from '../images/inspect-image';

@@ -1,9 +1,10 @@
 /** Keeps clients out of a new topology until it has its seed (domain/topologies/create/seed-lockout.ts). */
 
 import { posix } from 'node:path';
+import { DATA_CONF } from '../../domain/model/config/node-paths';
 import { existing } from '../../domain/model/failure';
 import { dataNodes } from '../../domain/model/topology';
-import { DATA_CONF, type Plan } from '../../domain/topologies/create/plan-topology';
+import type { Plan } from '../../domain/topologies/create/plan-topology';
 import { withSeedLockout } from '../../domain/topologies/create/seed-lockout';
 import { admissionCommands } from '../../domain/topologies/lockout/lockout';
 import type { Provisioner } from '../../monitor/roles';

@@ -15,6 +15,7 @@ import { pullImage } from '../../docker/images/pull-image';
 import { LABEL } from '../../docker/labels';
 import { askOncePerImage } from '../../docker/records/image-records';
 import { cleaningEntryPoint, moduleConf } from '../../domain/model/config/bundled-modules';
+import { DATA_CONF, DATA_DIR } from '../../domain/model/config/node-paths';
 import { Failure } from '../../domain/model/failure';
 import { CHOOSE_OFFICIAL_IMAGE } from '../../domain/model/images/official-images';
 import { parseServerVersion, type ServerVersion } from '../../domain/model/images/server-version';
@@ -24,7 +25,6 @@ import { text } from '../../domain/model/text';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import { isRecord } from '../../domain/model/util/json';
 import { bundlesAnnouncedSearch, relayingEntryPoint } from '../../domain/topologies/create/loopback-relay';
-import { DATA_CONF, DATA_DIR } from '../../domain/topologies/create/plan-topology';
 
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
 export async function fetchImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {

@@ -1,7 +1,8 @@
 import { joinWords } from '../../domain/console/command-line';
 import { planStep, type StepAction } from '../../domain/console/exercise-step';
 import { lossByFollowing } from '../../domain/diagnosis/repair/discarded-data';
-import { currentStep, type StepId, shortcomings } from '../../domain/model/exercise/progress';
+import { shortcomings } from '../../domain/model/exercise/progress';
+import { currentStep, type StepId } from '../../domain/model/exercise-steps';
 import { refuseLoss } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';

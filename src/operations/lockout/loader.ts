@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { LOCKOUT_PREFIX } from '../../domain/topologies/lockout/lockout';
+import { LOCKOUT_PREFIX } from '../../domain/model/config/acl-rules';
 
 /** The temporary user who may read and write while clients are locked out. Only this process knows its password. */
 export interface Loader {

@@ -1,15 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../domain/model/failure';
+import { type JobState, type SlotJob, slotJobs } from '../../domain/model/parse/slot-jobs';
 import { rangesOf } from '../../domain/model/slot-ranges';
 import type { ServerFacts } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import {
   atomicBatchesOf,
   dropsRejectedKeys,
-  type JobState,
   migrationTasks,
-  type SlotJob,
-  slotJobs,
 } from '../../domain/topologies/migration/migration-method';
 import type { NodeConnection } from '../../redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../redis/reply';

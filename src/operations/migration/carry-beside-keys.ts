@@ -3,11 +3,11 @@
 import { Failure } from '../../domain/model/failure';
 import { refuseLoss } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
+import type { Move } from '../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { observedRole, ownSlots } from '../../domain/model/topology';
 import type { MoveMethod } from '../../domain/topologies/migration/migration-progress';
-import type { Move } from '../../domain/topologies/migration/moves';
 import {
   AVOID_CARRYING_LOSS,
   type BesideKeys,

@@ -1,8 +1,8 @@
 import { refuseLoss } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
+import type { Move } from '../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import type { Move } from '../../domain/topologies/migration/moves';
 import { AVOID_CARRYING_LOSS, type CarryingPlan } from '../../domain/topologies/migration/plan-carrying';
 import type { NodeControl } from '../../monitor/roles';
 import { explained } from '../nodes/node-handle';

@@ -1,11 +1,11 @@
 import { errorMessage, existing, Failure } from '../../domain/model/failure';
 import { SLOT_COUNT } from '../../domain/model/slot-ranges';
+import type { Move } from '../../domain/model/slots/move';
 import { readSlotStats, type SlotMetric, type SlotStats, UNTOLD } from '../../domain/model/slots/slot-stats';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
 import type { MigrationEstimate } from '../../domain/topologies/migration/migration-progress';
-import type { Move } from '../../domain/topologies/migration/moves';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { estimateBytes } from './measure-slots';

@@ -4,6 +4,7 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import { configSignature } from '../../domain/model/parse/cluster-nodes';
 import type { Login } from '../../domain/model/secrets';
 import { rangesOf } from '../../domain/model/slot-ranges';
+import type { Move } from '../../domain/model/slots/move';
 import { openSlots } from '../../domain/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
@@ -14,7 +15,7 @@ import type {
   MigrationResult,
   MoveMethod,
 } from '../../domain/topologies/migration/migration-progress';
-import { type Move, movesOfSlots } from '../../domain/topologies/migration/moves';
+import { movesOfSlots } from '../../domain/topologies/migration/moves';
 import { awaitSlowNodes } from '../../monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
 import { clusterHoldRecords, type HoldRecords } from '../holds/holds';

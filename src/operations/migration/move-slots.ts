@@ -1,9 +1,10 @@
 import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { countSlots } from '../../domain/model/slot-ranges';
+import type { Move } from '../../domain/model/slots/move';
 import { text } from '../../domain/model/text';
 import type { MigrationResult, MoveMethod } from '../../domain/topologies/migration/migration-progress';
-import { type Move, movesProblem } from '../../domain/topologies/migration/moves';
+import { movesProblem } from '../../domain/topologies/migration/moves';
 import type { CarryingPlan } from '../../domain/topologies/migration/plan-carrying';
 import { awaitSlowNodes } from '../../monitor/await-slow-nodes';
 import type { NodeControl } from '../../monitor/roles';

@@ -1,3 +1,4 @@
+import type { Move } from '../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import {
@@ -6,7 +7,6 @@ import {
   dropsRejectedKeys,
 } from '../../domain/topologies/migration/migration-method';
 import type { MoveMethod } from '../../domain/topologies/migration/migration-progress';
-import type { Move } from '../../domain/topologies/migration/moves';
 import type { ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { indexesOf } from '../keys/beside-keys';

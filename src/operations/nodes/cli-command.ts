@@ -1,9 +1,8 @@
 import { hostInContainer } from '../../domain/model/addresses/addresses';
+import { CA_CERTIFICATE, DATA_DIR } from '../../domain/model/config/node-paths';
 import { SENTINEL_ADMIN } from '../../domain/model/secrets';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { USERS_FILE } from '../../domain/topologies/create/acl';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
-import { CA_CERTIFICATE } from '../../domain/topologies/create/tls';
 
 /**
  * Runs in a container with the node's volume. The password goes from the node's files, which only the server and root can read,

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from '../../docker/files/files';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { Failure, failureSentence } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { NODE_CERTIFICATE } from '../../domain/topologies/create/tls';
 import type { Provisioner } from '../../monitor/roles';
 import { issueCertificate } from '../tls/topology-certificates';

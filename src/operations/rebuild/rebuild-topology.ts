@@ -12,7 +12,7 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { sharesNetwork } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import { wasConnected } from '../../domain/topologies/rebuild/node-files';
+import { wasConnected } from '../../monitor/completion-marks';
 import type { NodeControl, Provisioner, TopologyReader } from '../../monitor/roles';
 import { markComplete } from '../create/create-topology';
 import { fetchImage } from '../images/inspect-image';

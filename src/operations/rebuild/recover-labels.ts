@@ -1,11 +1,11 @@
 /** Before version 1.3.0, only containers said what a node is. Without them, that is read from the nodes' files. */
 
 import type { NodeLabels, TopologyLabels } from '../../docker/labels';
+import { passwordIn } from '../../domain/model/config/directives';
 import { specNow } from '../../domain/model/sizes';
 import type { IntendedRole } from '../../domain/model/snapshot';
 import { defaultSpec, type Spec } from '../../domain/model/spec';
 import { nodeSpecs } from '../../domain/topologies/create/plan-topology';
-import { passwordIn } from '../../domain/topologies/create/server-config';
 import { directivesIn, readConfiguration } from '../../monitor/discovery/configuration';
 import type { LeftNode } from './left-nodes';
 

@@ -23,12 +23,12 @@ import {
   removeNetwork,
 } from '../../docker/networks/networks';
 import { createHolder } from '../../docker/networks/shared-network';
+import { DATA_CONF, DATA_DIR } from '../../domain/model/config/node-paths';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Spec } from '../../domain/model/spec';
 import { holderName } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { withBusSetting } from '../../domain/topologies/create/cluster-bus';
-import { DATA_CONF, DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import type { Provisioner } from '../../monitor/roles';
 import { sharedPorts } from '../create/choose-ports';
 import { fetchImage, serverStartOf, serverVersionOf } from '../images/inspect-image';

@@ -7,9 +7,9 @@ import { revokeWork } from '../../docker/leases/work-lease';
 import { listTopologyNetworks, removeNetwork } from '../../docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../docker/volumes/volumes';
 import { errorMessage, Failure } from '../../domain/model/failure';
+import { machinesOf } from '../../domain/model/machines';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
-import { machinesOf } from '../../domain/topologies/create/placement';
 import type { NodeControl } from '../../monitor/roles';
 import { forEachLimit, settleAll } from '../nodes/wait';
 

@@ -6,7 +6,7 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import { type Finding, mastersIn } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import type { Diagnostics } from '../../monitor/diagnostics';
+import type { Diagnoser } from '../../monitor/diagnoser';
 import type { TopologyReader } from '../../monitor/roles';
 import { rest } from '../nodes/wait';
 
@@ -14,7 +14,7 @@ interface CheckContext {
   readonly monitor: Pick<TopologyReader, 'now' | 'askAll' | 'relist'> & {
     readonly store: Pick<TopologyReader['store'], 'topologies'>;
   };
-  readonly diagnostics: Pick<Diagnostics, 'diagnose'>;
+  readonly diagnostics: Pick<Diagnoser, 'diagnose'>;
 }
 
 const INTERVAL_MS = 1000;

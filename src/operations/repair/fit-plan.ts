@@ -11,7 +11,6 @@ import {
   mapPlans,
   type NoRepair,
   noRepair,
-  onlyMaster,
   PASSWORD,
   type Planned,
   plansIn,
@@ -26,7 +25,7 @@ import {
 } from '../../domain/model/config/saving';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { masterOf } from '../../domain/model/topology';
+import { masterOf, onlyMaster } from '../../domain/model/topology';
 import { nodeByRef, REWRITE, type RedisCommand } from '../../domain/topologies/failover/failover-plan';
 import type { NodeControl } from '../../monitor/roles';
 import { type NodeStart, readStartConfigs } from '../settings/start-config';

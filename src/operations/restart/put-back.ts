@@ -7,10 +7,10 @@ import {
 import { removeSetAside, removeUnborn } from '../../docker/containers/replace-container';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files/files';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { containerOf } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { configFiles, readConfig } from '../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */

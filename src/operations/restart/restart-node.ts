@@ -2,22 +2,21 @@ import { posix } from 'node:path';
 import type { ContainerDifference } from '../../docker/containers/replace-container';
 import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files/files';
-import { pauseForStop, STOPPED_MS } from '../../domain/diagnosis/repair/containers';
+import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { EMPTY_SNAPSHOT } from '../../domain/model/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, masterOf } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { pauseCommands } from '../../domain/topologies/failover/failover-plan';
 import { isDataNode, type NodeChange, needsImage } from '../../domain/topologies/restart/restart-plan';
+import { pauseForStop, STOPPED_MS } from '../../domain/topologies/take-down/master-data';
 import type { Provisioner, ServerAccess } from '../../monitor/roles';
 import { failsOverByItself, holdReplica } from '../holds/holds';
 import { serverStartOf } from '../images/inspect-image';
 import { imageIdOf, runningImage } from '../images/running-image';
 import { roleOf } from '../nodes/node-handle';
-import { type Changes, replaceNode } from '../recreate/recreate-node';
 import {
   changedConfig,
   configFiles,
@@ -35,6 +34,7 @@ import { DataNotLoaded } from '../take-down/confirm-data';
 import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
 import { AFTER, BEFORE } from './put-back';
 import { countRejected, lastRejected } from './rejected-commands';
+import { type Changes, replaceNode } from './replace-node';
 
 interface RestartOptions {
   /** Ids of the nodes that lack the change. */

@@ -1,6 +1,7 @@
 import { removeUnstarted } from '../../docker/containers/helper-container';
 import { LABEL } from '../../docker/labels';
 import { listBackups, listBackupVolumes } from '../../docker/volumes/volumes';
+import type { Backup } from '../../domain/model/backup';
 import { assertChecks } from '../../domain/model/checks';
 import { Failure } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
@@ -9,7 +10,7 @@ import { LockLost, type OperationContext } from '../../domain/model/operation-co
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
-import { type Backup, suggestedBackupName } from '../../domain/topologies/backup/backup';
+import { suggestedBackupName } from '../../domain/topologies/backup/backup';
 import {
   distinctTexts,
   type NodeChange,

@@ -1,6 +1,7 @@
 import { editFile } from '../../docker/containers/start-server';
 import { readFile } from '../../docker/files/files';
 import { directivesIn } from '../../domain/model/config/directives';
+import { SENTINEL_CONF } from '../../domain/model/config/node-paths';
 import { errorMessage, existing, Failure } from '../../domain/model/failure';
 import type { ServerVersion } from '../../domain/model/images/server-version';
 import { NEVER } from '../../domain/model/operation-context';
@@ -13,7 +14,6 @@ import {
   sentinelPasswordLines,
   sentinelsKnowUsers,
 } from '../../domain/topologies/create/acl';
-import { SENTINEL_CONF } from '../../domain/topologies/create/plan-topology';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';

@@ -4,6 +4,7 @@ import { readFile } from '../../docker/files/files';
 import type { TarFile } from '../../docker/files/tar';
 import { directivesIn, linesOf } from '../../domain/model/config/directives';
 import { type ConfigChange, changedDirectives, withChange } from '../../domain/model/config/edit';
+import { DATA_CONF, DATA_DIR } from '../../domain/model/config/node-paths';
 import { withMastersShardIds } from '../../domain/model/config/shard-ids';
 import { Failure } from '../../domain/model/failure';
 import { NEVER } from '../../domain/model/operation-context';
@@ -12,7 +13,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot
 import type { Spec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import { DATA_CONF, DATA_DIR } from '../../domain/topologies/create/plan-topology';
 import { REWRITE } from '../../domain/topologies/failover/failover-plan';
 import { forImage, type ImageTraits } from '../../domain/topologies/restart/changed-config';
 import { isDataNode, type NodeChange, needsImage } from '../../domain/topologies/restart/restart-plan';

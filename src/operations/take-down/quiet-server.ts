@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pauseForStop, STOPPED_MS } from '../../domain/diagnosis/repair/containers';
 import { errorMessage } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
 import { parseInfo } from '../../domain/model/parse/info';
@@ -10,6 +9,7 @@ import {
   type RedisCommand,
   WRITE_PAUSE_MS,
 } from '../../domain/topologies/failover/failover-plan';
+import { pauseForStop, STOPPED_MS } from '../../domain/topologies/take-down/master-data';
 import type { ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';

@@ -6,7 +6,6 @@
  */
 
 import { isWaitingForDns } from '../../docker/networks/name-lookups';
-import { onlyMaster } from '../../domain/diagnosis/repair/repair-plan';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { isBeingDemoted } from '../../domain/model/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
@@ -20,6 +19,7 @@ import {
   isUp,
   nodeAt,
   observedRole,
+  onlyMaster,
 } from '../../domain/model/topology';
 import { isBeforePromotion, resetCommand } from '../../domain/topologies/failover/sentinel-reset';
 import type { NodeControl } from '../../monitor/roles';

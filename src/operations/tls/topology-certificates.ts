@@ -2,20 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import { inspectContainer } from '../../docker/containers/containers';
 import type { Engine } from '../../docker/engine';
 import { putFiles, readFile } from '../../docker/files/files';
+import { CA_CERTIFICATE, DATA_DIR } from '../../domain/model/config/node-paths';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Issuer } from '../../domain/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
-import { DATA_DIR } from '../../domain/topologies/create/plan-topology';
-import {
-  CA_CERTIFICATE,
-  CA_KEY,
-  NODE_CERTIFICATE,
-  SOON_MS,
-  tlsFiles,
-} from '../../domain/topologies/create/tls';
+import { CA_KEY, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../../domain/topologies/create/tls';
 import type { NodeControl, Provisioner } from '../../monitor/roles';
 import { SERVER_GID, SERVER_UID } from '../images/inspect-image';
 import { authority, reachedAt, renewed } from './authority';

@@ -3,7 +3,6 @@ import { Diagnostic, DiagnosticSeverity, Range, Uri } from 'vscode';
 import type { LintProblem } from '../../domain/compose/lint/lint-result';
 import type { StartProblem } from '../../domain/compose/next-start';
 import { UnreadableFile } from '../../domain/compose/read/limits';
-import type { LintRule } from '../../domain/compose/rules';
 import { withCause } from '../../domain/model/failure';
 import type { Place } from '../../domain/model/startup/traced';
 import { groupBy } from '../../domain/model/util/group-by';
@@ -18,13 +17,13 @@ export const rangeOf = ({ line, column, endColumn }: Place): Range =>
 
 export interface Mark {
   readonly place: Place;
-  readonly rule?: LintRule;
+  readonly rule?: string;
   readonly isError: boolean;
   readonly lines: readonly string[];
 }
 
 /** Equal for a problem as both checks find it. */
-export const spotOf = (rule: LintRule | undefined, { file, line }: Place): string =>
+export const spotOf = (rule: string | undefined, { file, line }: Place): string =>
   `${rule} ${line} ${fileKey(file)}`;
 
 /** Where both have found a problem, that of the running project is shown: it also says what the servers suffer now. */

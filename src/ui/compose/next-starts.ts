@@ -2,11 +2,11 @@ import { Disposable, type TextDocument, workspace } from 'vscode';
 import type { NextStart } from '../../domain/compose/next-start';
 import { errorMessage } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
+import type { Examination } from '../../domain/model/rules/examination';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { observedRole } from '../../domain/model/topology';
 import { Emitter } from '../../domain/model/util/emitter';
-import type { Examination } from '../../monitor/diagnostics';
 import type { EngineSession, EngineSessions } from '../../monitor/engine-sessions';
 import { fileKey } from './documents';
 

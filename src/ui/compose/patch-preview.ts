@@ -13,7 +13,6 @@ import {
   workspace,
 } from 'vscode';
 import type { PatchedFile } from '../../domain/compose/next-start';
-import type { LintRule } from '../../domain/compose/rules';
 import { Failure } from '../../domain/model/failure';
 import type { Place } from '../../domain/model/startup/traced';
 import { type Text, text } from '../../domain/model/text';
@@ -27,7 +26,7 @@ const SCHEME = 'redis-topology-patch';
 
 /** A problem that a patch cures. */
 export interface Reason {
-  readonly rule: LintRule;
+  readonly rule: string;
   readonly what: Text;
   readonly place: Place | undefined;
   /** Each of its edits in words. */

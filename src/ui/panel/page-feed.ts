@@ -1,19 +1,19 @@
 import type { RunningDrill } from '../../domain/clients/drill/running-drill';
 import type { ConnectedProgram } from '../../domain/clients/programs/program-identity';
 import type { ShownStart } from '../../domain/compose/next-start';
-import type { ClientAccess } from '../../domain/diagnosis/client-access/client-access';
-import type { FailoverCondition } from '../../domain/diagnosis/findings/outlook/failover-outlook';
 import type { OutagePeriod } from '../../domain/diagnosis/history/outage-log';
 import type { HistoryData } from '../../domain/diagnosis/history/replication-history';
 import { MAX_ENTRIES } from '../../domain/diagnosis/timeline/timeline';
 import { withCause } from '../../domain/model/failure';
+import type { ClientAccess } from '../../domain/model/observed/client-access';
+import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { render, type Text } from '../../domain/model/text';
 import { usesTls } from '../../domain/model/topology';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import type { MigrationEnd, MigrationProgress } from '../../domain/topologies/migration/migration-progress';
-import type { Diagnostics } from '../../monitor/diagnostics';
+import type { Diagnoser } from '../../monitor/diagnoser';
 import type { ReplicationHistory } from '../../monitor/replication-history';
 import type { EngineStatus } from '../../monitor/store';
 import type { Timelines } from '../../monitor/timelines';
@@ -42,7 +42,7 @@ export interface Records {
   readonly history: Pick<ReplicationHistory, 'read' | 'outages'>;
   readonly timeline: Pick<Timelines, 'revision' | 'latest' | 'since' | 'onChange'>;
   readonly migrations: MigrationSource;
-  readonly findings: Pick<Diagnostics, 'of' | 'notChecked' | 'conditions' | 'examined' | 'onChange'>;
+  readonly findings: Pick<Diagnoser, 'of' | 'notChecked' | 'conditions' | 'examined' | 'onChange'>;
   readonly nextStarts?: Pick<NextStarts, 'of' | 'onChange'>;
 }
 

@@ -1,11 +1,12 @@
 import { env } from 'vscode';
+import type { Backup } from '../../domain/model/backup';
 import type { Failure } from '../../domain/model/failure';
 import { withCause } from '../../domain/model/failure';
 import { formatBytes, formatCount } from '../../domain/model/format';
 import { asShown } from '../../domain/model/health/shown-state';
 import type { Level } from '../../domain/model/snapshot';
-import { type Backup, totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
-import type { AddressMonitor } from '../../monitor/addresses/address-monitor';
+import { totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
+import { addressMonitorOf } from '../../monitor/addresses/address-monitor';
 import type { EngineSessions, Session } from '../../monitor/engine-sessions';
 import type { PodSurvey } from '../../monitor/kubernetes/pod-survey';
 import type { EngineStatus } from '../../monitor/store';
@@ -15,14 +16,15 @@ import { escapeMarkdown, healthWord, markdownTable, type Row, topologyRow } from
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
 export function topRows(sessions: EngineSessions): readonly Row[] {
-  const addressed = sessions.addresses ? watchedRows(sessions, sessions.addresses) : [];
+  const addressed = watchedRows(sessions);
   return sessions.several ? [...engineRows(sessions), ...addressed] : onlyEngine(sessions, addressed);
 }
 
 /** The topologies that are watched by address, and a row for each namespace with its topologies below. */
-function watchedRows(sessions: EngineSessions, session: Session<AddressMonitor>): readonly Row[] {
-  const rows = topologyRows(sessions, session);
-  const { monitor } = session;
+function watchedRows(sessions: EngineSessions): readonly Row[] {
+  const monitor = addressMonitorOf(sessions);
+  if (!sessions.addresses || !monitor) return [];
+  const rows = topologyRows(sessions, sessions.addresses);
   const below = (id: string): Row[] => rows.filter((row) => row.id.startsWith(`${id}@`));
   return [
     ...rows.filter(({ id }) => monitor.surveyOf(id)?.id === id),

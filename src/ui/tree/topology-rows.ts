@@ -5,7 +5,7 @@ import {
   type ShownRole,
   topologyCapabilities,
 } from '../../domain/model/capabilities';
-import { currentStep } from '../../domain/model/exercise/progress';
+import { currentStep } from '../../domain/model/exercise-steps';
 import { shortId } from '../../domain/model/format';
 import {
   describeInRow,

@@ -1,14 +1,19 @@
 // Watches a namespace or a URL as the editor does, until it is killed.
+
 import { findByAddress } from '../../../src/app/addresses/watch-address';
 import { findPods } from '../../../src/app/kubernetes/watch-pods';
 import { isUrl, parseServerUrl } from '../../../src/domain/model/addresses/server-url';
 import { silentLog } from '../../../src/domain/model/log';
 import { NEVER } from '../../../src/domain/model/operation-context';
+import { FEATURES } from '../../../src/features';
 import { AddressMonitor } from '../../../src/monitor/addresses/address-monitor';
 import { Session } from '../../../src/monitor/engine-sessions';
 
 const [, , what] = process.argv;
-const { monitor } = new Session({ monitor: new AddressMonitor({ log: silentLog }), intervalMs: () => 1000 });
+const { monitor } = new Session(
+  { monitor: new AddressMonitor({ log: silentLog }), intervalMs: () => 1000 },
+  FEATURES,
+);
 const operation = { signal: NEVER, step() {} };
 
 void (

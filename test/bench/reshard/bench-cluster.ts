@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperationContext } from '../../../src/domain/model/operation-context';
 import { rangesOf } from '../../../src/domain/model/slot-ranges';
+import type { Move } from '../../../src/domain/model/slots/move';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { defaultSpec } from '../../../src/domain/model/spec';
 import { observedRole, ownSlots } from '../../../src/domain/model/topology';
@@ -8,7 +9,6 @@ import type {
   MigrationResult,
   MoveMethod,
 } from '../../../src/domain/topologies/migration/migration-progress';
-import type { Move } from '../../../src/domain/topologies/migration/moves';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { createTopology } from '../../../src/operations/create/create-topology';

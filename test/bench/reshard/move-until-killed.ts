@@ -1,15 +1,15 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { silentLog } from '../../../src/domain/model/log';
-import type { Move } from '../../../src/domain/topologies/migration/moves';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import type { Move } from '../../../src/domain/model/slots/move';
+import { createMonitor } from '../../../src/features';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 
 /** A mover that will be killed: moves the slots given as its second argument, and says when the first have moved. */
 async function main(): Promise<void> {
   const [id = '', moves = '[]'] = process.argv.slice(2);
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });

@@ -2,8 +2,8 @@ import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { silentLog } from '../../../src/domain/model/log';
+import { createMonitor } from '../../../src/features';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { ReplicationHistory } from '../../../src/monitor/replication-history';
 import { Timelines } from '../../../src/monitor/timelines';
 import { PageFeed } from '../../../src/ui/panel/page-feed';
@@ -31,7 +31,7 @@ export interface Cost {
  * keeps history and timeline, and makes the page's messages. It measures itself.
  */
 async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promise<Cost> {
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ setting: engine, env: process.env, home: homedir() }),
     log: silentLog,
   });

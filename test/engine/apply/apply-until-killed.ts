@@ -1,18 +1,17 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { applicationOn } from '../../../src/app/application';
 import { proposeApply } from '../../../src/app/proposals/apply';
 import { queryTopology } from '../../../src/app/topologies';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { NEVER } from '../../../src/domain/model/operation-context';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { applicationOn, createMonitor } from '../../../src/features';
 import { testLog } from '../../lab/test-log';
 import { atNewPoint } from './interrupt';
 
 /** A process that applies a request, and is killed at a point that it prints. */
 async function main(): Promise<void> {
   const { id, request, passed, steps } = JSON.parse(process.argv[2] ?? '');
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { restoreBackup } from '../../../src/app/backup/backup';
 import { listBackups } from '../../../src/docker/volumes/volumes';
+import type { Backup } from '../../../src/domain/model/backup';
 import { LossRefused } from '../../../src/domain/model/loss';
 import { NEVER, type OperationContext } from '../../../src/domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
-import type { Backup } from '../../../src/domain/topologies/backup/backup';
+import { applicationOn } from '../../../src/features';
 import { compareKeys } from '../../../src/operations/backup/compare-keys';
 import { createBackup } from '../../../src/operations/backup/create-backup';
 import { dataMasters } from '../../../src/operations/backup/data-masters';

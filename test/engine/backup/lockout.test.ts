@@ -11,6 +11,7 @@ import { createTopology } from '../../../src/app/create/create';
 import { openTopology } from '../../../src/app/topologies';
 import { readFile } from '../../../src/docker/files/files';
 import { readRestoreRecords } from '../../../src/docker/records/restore-records';
+import { DATA_CONF } from '../../../src/domain/model/config/node-paths';
 import { Cancelled, errorMessage, existing } from '../../../src/domain/model/failure';
 import { LossRefused } from '../../../src/domain/model/loss';
 import type { OperationContext } from '../../../src/domain/model/operation-context';
@@ -18,7 +19,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/s
 import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { render, type Text } from '../../../src/domain/model/text';
 import { containerOf, dataNodes, observedRole } from '../../../src/domain/model/topology';
-import { DATA_CONF } from '../../../src/domain/topologies/create/plan-topology';
 import { createBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';

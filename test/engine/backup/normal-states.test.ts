@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { exec } from '../../../src/docker/exec/exec';
+import type { Backup } from '../../../src/domain/model/backup';
 import { LossRefused } from '../../../src/domain/model/loss';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { containerOf, ownSlots } from '../../../src/domain/model/topology';
-import { type Backup, totalKeys } from '../../../src/domain/topologies/backup/backup';
+import { totalKeys } from '../../../src/domain/topologies/backup/backup';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { AppFixture } from '../../fixtures/app-fixture';

@@ -2,14 +2,14 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { render } from '../../../src/domain/model/text';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { testLog } from '../../lab/test-log';
 
 /** A window that crashes: restores a backup into a topology and prints its steps until the test kills it. */
 async function main(): Promise<void> {
   const [, , savedId, topologyId = ''] = process.argv;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

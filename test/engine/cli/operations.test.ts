@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 

@@ -1,5 +1,4 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { keepTopology } from '../../../src/app/temporary/keep-topology';
 import { removeLeftovers } from '../../../src/app/temporary/run-cleanup';
 import { createTemporary } from '../../../src/app/temporary/temporary-topology';
@@ -14,6 +13,7 @@ import { existing } from '../../../src/domain/model/failure';
 import type { TemporaryState, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render, type Text } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -1,10 +1,11 @@
 import { afterEach, expect, test } from 'vitest';
-import { applicationOn, type ClosableApplication } from '../../../src/app/application';
+import type { ClosableApplication } from '../../../src/app/application';
 import { doExerciseStep, exerciseSpec, startExercise } from '../../../src/app/exercise/exercise';
-import { currentStep, type StepId } from '../../../src/domain/model/exercise/progress';
+import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
 import type { Shape } from '../../../src/domain/model/spec';
 import { text } from '../../../src/domain/model/text';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../fixtures/fixture';

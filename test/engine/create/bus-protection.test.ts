@@ -3,10 +3,10 @@
 // tests are about the rule, and prove nothing else about 8.12.
 import { connect } from 'node:net';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { ByHand } from '../../fixtures/by-hand';

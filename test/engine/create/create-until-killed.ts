@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import type { Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { testLog } from '../../lab/test-log';
 
@@ -12,7 +12,7 @@ import { testLog } from '../../lab/test-log';
  */
 async function main(): Promise<void> {
   const spec = JSON.parse(process.argv[2] ?? '') as Spec;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

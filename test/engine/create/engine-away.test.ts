@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { createTemporary } from '../../../src/app/temporary/temporary-topology';
 import { readPins } from '../../../src/docker/leases/run-lease';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { Failure } from '../../../src/domain/model/failure';
+import { applicationOn } from '../../../src/features';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';

@@ -6,6 +6,7 @@ import { TopologyLocks } from '../../../src/app/locks/topology-locks';
 import { Cancelled } from '../../../src/domain/model/failure';
 import { observedRole } from '../../../src/domain/model/topology';
 import { topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { FEATURES } from '../../../src/features';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { ofName } from '../../../src/monitor/known-topologies';
 import { Timelines } from '../../../src/monitor/timelines';
@@ -40,12 +41,15 @@ const context: CommandContext = {
   at: () => context,
   sessions: new EngineSessions(
     (name) =>
-      new EngineSession({
-        asked: name,
-        monitor: fixture.monitor,
-        intervalMs: () => 1000,
-        isMoving: () => false,
-      }),
+      new EngineSession(
+        {
+          asked: name,
+          monitor: fixture.monitor,
+          intervalMs: () => 1000,
+          isMoving: () => false,
+        },
+        FEATURES,
+      ),
   ),
   workspaceState: {
     get: (key: string) => remembered.get(key),

@@ -11,7 +11,8 @@ import { Failure } from '../../../src/domain/model/failure';
 import { topologyHealth } from '../../../src/domain/model/health/topology-health';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
+import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { finishTopology } from '../../../src/operations/lifecycle/bring-up';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
@@ -30,7 +31,7 @@ afterAll(() => fixture.dispose());
 /** Another window, opened right after unless said otherwise: the process that created is known to be gone. */
 async function another(afterMs = 0): Promise<EngineMonitor> {
   const engine = await fixture.engine();
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: async () => engine.endpoint,
     log: testLog,
     now: () => Date.now() + afterMs,

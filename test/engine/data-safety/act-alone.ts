@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
-import { applicationOn } from '../../../src/app/application';
 import { errorMessage, Failure } from '../../../src/domain/model/failure';
 import { render } from '../../../src/domain/model/text';
+import { applicationOn } from '../../../src/features';
 import { Fixture, pollTopology } from '../../fixtures/fixture';
 import { ACTS } from './acts';
 import { type Moment, withFaultAt } from './moments';

@@ -9,7 +9,7 @@ import { engineTrouble } from '../../../src/docker/engine-errors';
 import { exec, openTunnel } from '../../../src/docker/exec/exec';
 import { putFiles, readFile } from '../../../src/docker/files/files';
 import { observedRole } from '../../../src/domain/model/topology';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { Fixture, work } from '../../fixtures/fixture';
 import { SSH_ALIAS, Sshd } from '../../lab/engines/sshd';
@@ -144,7 +144,7 @@ test('what ssh says is the reason', async () => {
 test('when the connection breaks everything on it ends, and the engine is used again by itself', {
   tags: ['release'],
 }, async () => {
-  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
+  const monitor = createMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   const engine = await monitor.connect();
   const told: string[] = [];
   monitor.store.subscribe(() => {
@@ -164,7 +164,7 @@ test('when the connection breaks everything on it ends, and the engine is used a
 });
 
 test('a silent connection is noticed, and another one made', { tags: ['release'] }, async () => {
-  const monitor = new EngineMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
+  const monitor = createMonitor({ endpoint: async () => endpointOver(wire.port), log: testLog });
   await monitor.connect();
   wire.silence();
   const status = () => monitor.store.engine;

@@ -2,14 +2,14 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import type { Fault } from '../../../src/domain/clients/faults/faults';
 import { render } from '../../../src/domain/model/text';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { testLog } from '../../lab/test-log';
 
 /** A window that crashes: starts the drill that its arguments describe and prints its steps until the test kills it. */
 async function main(): Promise<void> {
   const [, , topology = '', node = '', fault = ''] = process.argv;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

@@ -2,13 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
-import {
-  interruptedDrillNotes,
-  undoInterruptedDrill,
-  undoInterruptedDrills,
-} from '../../../src/app/drill/interrupted-drills';
+import { undoInterruptedDrill, undoInterruptedDrills } from '../../../src/app/drill/interrupted-drills';
 import { TopologyBusy } from '../../../src/app/locks/topology-locks';
+import { interruptedDrillNotes } from '../../../src/app/topologies';
 import { processLimit } from '../../../src/docker/containers/containers';
 import { LABEL } from '../../../src/docker/labels';
 import { type DrillResult, drillOutcome, longestWait } from '../../../src/domain/clients/drill/drill-result';
@@ -20,6 +16,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/s
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { containerOf, topologyStructure } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { ClientConnections, removeKeys } from '../../../src/operations/drill/drill-client';
 import { drill } from '../../../src/operations/drill/run-drill';
 import { Fixture, quickFailover, work } from '../../fixtures/fixture';

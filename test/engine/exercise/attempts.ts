@@ -3,15 +3,9 @@ import { expect, test } from 'vitest';
 import { joinWords } from '../../../src/domain/console/command-line';
 import { hasWorked } from '../../../src/domain/console/entry';
 import { planStep } from '../../../src/domain/console/exercise-step';
-import {
-  awaitsDiagnosis,
-  currentStep,
-  isReached,
-  STEPS,
-  type StepId,
-  shortcomings,
-} from '../../../src/domain/model/exercise/progress';
+import { awaitsDiagnosis, isReached, shortcomings } from '../../../src/domain/model/exercise/progress';
 import { allMonitor } from '../../../src/domain/model/exercise/sentinel-goals';
+import { currentStep, STEPS, type StepId } from '../../../src/domain/model/exercise-steps';
 import { existing } from '../../../src/domain/model/failure';
 import type { Shape } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';

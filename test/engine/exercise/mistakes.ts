@@ -1,5 +1,6 @@
 import { viewsOf } from '../../../src/domain/model/exercise/nodes';
-import { currentStep, isReached, type StepId } from '../../../src/domain/model/exercise/progress';
+import { isReached } from '../../../src/domain/model/exercise/progress';
+import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
 import { slotsInBoth } from '../../../src/domain/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';

@@ -1,23 +1,20 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { applicationOn, type ClosableApplication } from '../../../src/app/application';
+import type { ClosableApplication } from '../../../src/app/application';
 import { doExerciseStep, exerciseSpec, startExercise } from '../../../src/app/exercise/exercise';
 import { exercisesOn, reportExercises } from '../../../src/app/exercise/exercise-report';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import { markdownText } from '../../../src/app/reports/document';
-import {
-  awaitsDiagnosis,
-  currentStep,
-  type StepId,
-  shortcomings,
-} from '../../../src/domain/model/exercise/progress';
+import { awaitsDiagnosis, shortcomings } from '../../../src/domain/model/exercise/progress';
+import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
 import { seriousIn } from '../../../src/domain/model/health/topology-health';
 import { LossRefused } from '../../../src/domain/model/loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { selfPeer, sentinelsMaster, votingMasters } from '../../../src/domain/model/topology';
-import { writeExercise } from '../../../src/monitor/exercise-volumes';
+import { applicationOn } from '../../../src/features';
+import { writeExercise } from '../../../src/monitor/exercise-records';
 import { choosePorts } from '../../../src/operations/create/choose-ports';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';

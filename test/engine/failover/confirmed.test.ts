@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { failOver } from '../../../src/app/failover/failover';
 import { failOverTool } from '../../../src/app/tools/changing';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

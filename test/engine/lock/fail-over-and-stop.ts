@@ -1,16 +1,15 @@
 import { homedir } from 'node:os';
-import { applicationOn } from '../../../src/app/application';
 import { failOver } from '../../../src/app/failover/failover';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { errorMessage } from '../../../src/domain/model/failure';
 import { render } from '../../../src/domain/model/text';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { applicationOn, createMonitor } from '../../../src/features';
 import { testLog } from '../../lab/test-log';
 
 /** A window that fails over a topology and stops at a given step until the test lets it continue. */
 async function main([id = '', replica = '', atStep = '']: readonly string[]): Promise<void> {
   const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
-  const monitor = new EngineMonitor({ endpoint, log: testLog });
+  const monitor = createMonitor({ endpoint, log: testLog });
   await monitor.refresh();
   const topology = await monitor.askAll(id);
   if (!topology) throw new Error('no such topology');

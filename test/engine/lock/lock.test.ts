@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { removeTopology } from '../../../src/app/create/create';
 import { failOver } from '../../../src/app/failover/failover';
 import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
@@ -10,6 +9,7 @@ import { listLeaseVolumes } from '../../../src/docker/volumes/volumes';
 import { Failure } from '../../../src/domain/model/failure';
 import { render, text } from '../../../src/domain/model/text';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 /** Two windows, each with its own engine connection. */

@@ -6,7 +6,7 @@ import { listLeaseVolumes } from '../../../src/docker/volumes/volumes';
 import type { OperationContext } from '../../../src/domain/model/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { text } from '../../../src/domain/model/text';
-import { replaceNode } from '../../../src/operations/recreate/recreate-node';
+import { replaceNode } from '../../../src/operations/restart/replace-node';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

@@ -1,12 +1,12 @@
 import { afterAll, expect, test } from 'vitest';
 import { exec } from '../../../src/docker/exec/exec';
 import { listBackups } from '../../../src/docker/volumes/volumes';
+import type { Backup } from '../../../src/domain/model/backup';
 import { Cancelled } from '../../../src/domain/model/failure';
 import { NEVER } from '../../../src/domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Spec } from '../../../src/domain/model/spec';
 import { containerOf } from '../../../src/domain/model/topology';
-import type { Backup } from '../../../src/domain/topologies/backup/backup';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
 import { dataMasters } from '../../../src/operations/backup/data-masters';
 import { withLoaded } from '../../../src/operations/backup/loaded-server';

@@ -1,10 +1,11 @@
 // @module-tag release
 // @module-tag docker
+
 import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { Watch } from '../../fixtures/findings-watch';
 import { Repairer } from '../../fixtures/repairer';
@@ -130,7 +131,7 @@ test('from another machine they are not reached, and only the user can do someth
     await cli(name, 'CONFIG', 'SET', 'cluster-preferred-endpoint-type', 'ip');
   }
   const away = await awayEngine();
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: { DOCKER_HOST: away.url }, home: homedir() }),
     log: testLog,
     discovery: () => ({ enabled: true, ignore: [] }),

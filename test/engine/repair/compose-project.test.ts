@@ -1,10 +1,11 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { applicationOn, type ClosableApplication } from '../../../src/app/application';
+import type { ClosableApplication } from '../../../src/app/application';
 import { nameMembers } from '../../../src/app/discovery/name-members';
 import { planRepairs } from '../../../src/app/repair/plan-repairs';
 import { type RepairResult, repairTopology } from '../../../src/app/repair/repair';
 import { render } from '../../../src/domain/model/text';
+import { applicationOn } from '../../../src/features';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

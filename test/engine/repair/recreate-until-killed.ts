@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { Repairer } from '../../fixtures/repairer';
 import { testLog } from '../../lab/test-log';
 
@@ -9,7 +9,7 @@ import { testLog } from '../../lab/test-log';
  */
 async function main(): Promise<void> {
   const [, , id = '', node = ''] = process.argv;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

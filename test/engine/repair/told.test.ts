@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { planRepairs } from '../../../src/app/repair/plan-repairs';
 import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
 import { existing } from '../../../src/domain/model/failure';
 import { repairText } from '../../../src/domain/model/rules/repair-text';
 import { render } from '../../../src/domain/model/text';
+import { applicationOn } from '../../../src/features';
 import { stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Fixture, work } from '../../fixtures/fixture';
 import { applyRepair } from '../../fixtures/repairer';

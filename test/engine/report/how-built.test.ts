@@ -1,6 +1,5 @@
 import { marked } from 'marked';
 import { afterAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { failOver } from '../../../src/app/failover/failover';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { markdownText } from '../../../src/app/reports/document';
@@ -11,6 +10,7 @@ import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { findNodeByName, masterOf, ownSlots } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { createTopology } from '../../../src/operations/create/create-topology';
 import { waitReady } from '../../../src/operations/lifecycle/bring-up';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';

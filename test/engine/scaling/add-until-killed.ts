@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { render } from '../../../src/domain/model/text';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { testLog } from '../../lab/test-log';
 
@@ -11,7 +11,7 @@ import { testLog } from '../../lab/test-log';
  */
 async function main(): Promise<void> {
   const id = process.argv[2] ?? '';
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });

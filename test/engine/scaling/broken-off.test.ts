@@ -10,7 +10,8 @@ import { topologyHealth } from '../../../src/domain/model/health/topology-health
 import { render } from '../../../src/domain/model/text';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
 import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
+import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
@@ -33,7 +34,7 @@ afterAll(() => fixture.dispose());
 async function later(): Promise<EngineMonitor> {
   const { endpoint } = await fixture.engine();
   const now = () => Date.now() + 600_000;
-  const monitor = new EngineMonitor({ endpoint: async () => endpoint, log: testLog, now });
+  const monitor = createMonitor({ endpoint: async () => endpoint, log: testLog, now });
   await monitor.refresh();
   return monitor;
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { blueprintNow } from '../../../src/app/export/export';
 import { markdownText } from '../../../src/app/reports/document';
 import { nodeDocument, readNode } from '../../../src/app/reports/node-report';
-import { verifyDocument } from '../../../src/app/reports/operation-reports';
+import { verifyDocument } from '../../../src/app/reports/verify-report';
 import { LABEL } from '../../../src/docker/labels';
 import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
 import { connectionInfo, environmentOf } from '../../../src/domain/model/connection-info';

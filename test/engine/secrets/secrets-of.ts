@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFile } from '../../../src/docker/files/files';
+import { DATA_DIR, TLS_FOLDER } from '../../../src/domain/model/config/node-paths';
 import type { Secrets } from '../../../src/domain/model/secrets';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { DATA_DIR } from '../../../src/domain/topologies/create/plan-topology';
-import { CA_KEY, TLS_FOLDER } from '../../../src/domain/topologies/create/tls';
+import { CA_KEY } from '../../../src/domain/topologies/create/tls';
 import type { Fixture } from '../../fixtures/fixture';
 
 /**

@@ -1,4 +1,5 @@
 // @module-tag docker
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { afterAll, expect, test, vi } from 'vitest';
@@ -9,6 +10,7 @@ import { LABEL } from '../../../src/docker/labels';
 import type { Log } from '../../../src/domain/model/log';
 import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
+import { FEATURES } from '../../../src/features';
 import { EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
@@ -33,12 +35,15 @@ const log: Log = { trace: keep, debug: keep, info: keep, warn: keep, error: keep
 const fixture = new Fixture(log);
 const migrations = new Migrations();
 const isMoving = (id: string) => migrations.of(id) !== undefined;
-const session = new EngineSession({
-  asked: undefined,
-  monitor: fixture.monitor,
-  intervalMs: () => 1000,
-  isMoving,
-});
+const session = new EngineSession(
+  {
+    asked: undefined,
+    monitor: fixture.monitor,
+    intervalMs: () => 1000,
+    isMoving,
+  },
+  FEATURES,
+);
 const { history, timeline, diagnostics } = session;
 const context: Application = {
   at: () => context,

@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render } from '../../../src/domain/model/text';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Fixture, node, work } from '../../fixtures/fixture';
 

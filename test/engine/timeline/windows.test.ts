@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { applicationOn, type ClosableApplication } from '../../../src/app/application';
+import type { ClosableApplication } from '../../../src/app/application';
 import { planPossibleDrill, runDrill } from '../../../src/app/drill/drill';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import { LABEL } from '../../../src/docker/labels';
@@ -10,6 +10,7 @@ import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render, type Text, text } from '../../../src/domain/model/text';
 import { observedRole } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { EngineRelay } from '../../fixtures/engine-relay';

@@ -1,5 +1,4 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { proposeFailover } from '../../../src/app/proposals/failover';
 import { proposeReshard } from '../../../src/app/proposals/reshard';
 import { endAllTraffic } from '../../../src/app/traffic/running-traffic';
@@ -15,6 +14,7 @@ import { slotOwners } from '../../../src/domain/model/slots/slot-owners';
 import type { NodeSnapshot, ServerFacts } from '../../../src/domain/model/snapshot';
 import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { containerOf, masterOf, observedRole, selfPeer } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { createBackup, discardBackup } from '../../../src/operations/backup/create-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { ownConnection } from '../../../src/operations/nodes/node-handle';

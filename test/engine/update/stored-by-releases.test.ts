@@ -2,7 +2,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { doExerciseStep } from '../../../src/app/exercise/exercise';
 import { exercisesOn, reportExercises } from '../../../src/app/exercise/exercise-report';
 import { markdownText } from '../../../src/app/reports/document';
@@ -14,6 +13,7 @@ import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';
 import { containerOf, sentinelsMaster } from '../../../src/domain/model/topology';
+import { applicationOn } from '../../../src/features';
 import { transcriptOf } from '../../../src/monitor/transcript';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { ByHand } from '../../fixtures/by-hand';

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
+import { DATA_CONF } from '../../../src/domain/model/config/node-paths';
 import { existing } from '../../../src/domain/model/failure';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
-import { DATA_CONF } from '../../../src/domain/topologies/create/plan-topology';
+import { applicationOn } from '../../../src/features';
 import { waitForServer } from '../../../src/operations/create/configure-replication';
 import { nodeHandles } from '../../../src/operations/nodes/node-handle';
 import { confirmStarted } from '../../../src/operations/verify/node-states';

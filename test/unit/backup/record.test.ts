@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { filesLabels, LABEL, readBackupLabel, recordLabels } from '../../../src/docker/labels';
+import type { Backup } from '../../../src/domain/model/backup';
 import { keySlot, keySlotOfBytes } from '../../../src/domain/model/slots/key-slot';
 import { defaultSpec } from '../../../src/domain/model/spec';
 import {
-  type Backup,
   backupNameProblem,
   backupVolume,
   nameBeforeRestore,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Backup, exportFolderName } from '../../../src/domain/topologies/backup/backup';
+import type { Backup } from '../../../src/domain/model/backup';
+import { exportFolderName } from '../../../src/domain/topologies/backup/backup';
 import { topRows } from '../../../src/ui/tree/top-rows';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 

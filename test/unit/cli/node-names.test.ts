@@ -2,7 +2,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as addresses from '../../../src/app/addresses/watch-address';
 import * as nextStart from '../../../src/app/compose/next-start';
-import * as drills from '../../../src/app/drill/interrupted-drills';
 import * as diagnose from '../../../src/app/findings/diagnose';
 import * as logs from '../../../src/app/logs/node-logs';
 import * as leftover from '../../../src/app/redis-cli/on-leftover';
@@ -64,7 +63,7 @@ const topologyWithId = (id: string) => TOPOLOGIES.find((one) => one.id === id);
 // Not vi.mock, which misses the modules that an earlier file has loaded.
 beforeEach(() => {
   const monitor = {
-    store: { topologies: TOPOLOGIES, get: topologyWithId },
+    store: { topologies: TOPOLOGIES, get: topologyWithId, interruptedDrills: [] },
     relist: async () => {},
     query: async (id: string) => topologyWithId(id),
     discovery: {
@@ -76,11 +75,10 @@ beforeEach(() => {
   vi.spyOn(application, 'createApplication').mockReturnValue({
     sessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
     monitor,
+    features: { undoInterruptedDrills: async () => [] },
     at: () => ({ monitor }),
     close: async () => {},
   } as never);
-  vi.spyOn(drills, 'undoInterruptedDrills').mockResolvedValue([]);
-  vi.spyOn(drills, 'interruptedDrillNotes').mockReturnValue([]);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);
   vi.spyOn(logs, 'logLines').mockImplementation((node) => [(node as unknown as NodeSnapshot).name]);
   vi.spyOn(leftover, 'keepingOnWrite').mockImplementation(

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { decode, joinWords, splitLine } from '../../../src/domain/console/command-line';
+import { joinWords, splitLine } from '../../../src/domain/console/command-line';
 import { maskLine } from '../../../src/domain/console/hide-passwords';
 import { printReply } from '../../../src/domain/console/print-reply';
+import { decode } from '../../../src/domain/model/parse/typed-command';
 import { type ReadReply, ReplyReader } from '../../../src/redis/reply-reader';
 
 function read(bytes: string, size: number): ReadReply {

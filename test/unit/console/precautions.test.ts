@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { decode, splitLine } from '../../../src/domain/console/command-line';
+import { splitLine } from '../../../src/domain/console/command-line';
 import { needsLock } from '../../../src/domain/console/precautions';
+import { decode } from '../../../src/domain/model/parse/typed-command';
 
 const locks = (line: string): boolean => needsLock((splitLine(line) ?? []).map(decode));
 

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { changedSince } from '../../../src/app/reports/config-section';
-import { numberIn } from '../../../src/domain/model/config/directives';
+import { numberIn, passwordIn } from '../../../src/domain/model/config/directives';
 import { withChange } from '../../../src/domain/model/config/edit';
 import { defaultSpec } from '../../../src/domain/model/spec';
 import { changedDirectives } from '../../../src/domain/topologies/apply/settings';
-import { passwordIn } from '../../../src/domain/topologies/create/server-config';
 
 test('another spelling of a directive is no change, and another value is one change', () => {
   const spec = (line: string) => ({ ...defaultSpec('replication', 't', 'redis:8'), extraConfig: [line] });

@@ -4,7 +4,7 @@ import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
 import { markdownText } from '../../../src/app/reports/document';
 import type { ContainerDetails, NodeFindings } from '../../../src/app/reports/node-report';
 import { nodeDocument } from '../../../src/app/reports/node-report';
-import { verifyDocument } from '../../../src/app/reports/operation-reports';
+import { verifyDocument } from '../../../src/app/reports/verify-report';
 import { failureLines } from '../../../src/cli/advice';
 import { Output } from '../../../src/cli/output';
 import type { Engine } from '../../../src/docker/engine';

@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { runOperation } from '../../../src/app/run-operation';
 import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
 import { restarting, stopping } from '../../../src/domain/model/health/effects';
@@ -10,8 +9,8 @@ import { silentLog } from '../../../src/domain/model/log';
 import type { Effects, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render, text } from '../../../src/domain/model/text';
 import { containerOf } from '../../../src/domain/model/topology';
+import { applicationOn, createMonitor } from '../../../src/features';
 import { Diagnostics } from '../../../src/monitor/diagnostics';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import { Store } from '../../../src/monitor/store';
 import { topologyRow } from '../../../src/ui/tree/topology-rows';
 import { answering, changed, cluster, replication, stopped } from '../../fixtures/offline/broken';
@@ -70,7 +69,7 @@ test('a move explains only the slots that it moves', () => {
 
 test('an operation explains nothing once it has failed or is canceled, and only for a while after a success', async () => {
   vi.useFakeTimers();
-  const app = applicationOn(new EngineMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
+  const app = applicationOn(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
   onTestFinished(() => {
     app.sessions.dispose();
     vi.useRealTimers();

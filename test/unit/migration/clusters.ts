@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import type { SlotRange } from '../../../src/domain/model/slot-ranges';
 import { eachSlot, rangesOf } from '../../../src/domain/model/slot-ranges';
-import type { MasterSlots, Move, MovePlan } from '../../../src/domain/topologies/migration/moves';
+import type { Move } from '../../../src/domain/model/slots/move';
+import type { MasterSlots, MovePlan } from '../../../src/domain/topologies/migration/moves';
 
 /** Masters m0, m1 … with these slots. */
 export const masters = (...slots: readonly (readonly SlotRange[])[]): MasterSlots[] =>

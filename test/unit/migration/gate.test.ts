@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../src/domain/model/slot-ranges';
 import { parseRanges } from '../../../src/domain/model/slot-ranges';
+import { areMoves } from '../../../src/domain/model/slots/move';
 import { openSlots } from '../../../src/domain/model/slots/slot-owners';
 import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { containerOf } from '../../../src/domain/model/topology';
-import { areMoves, movesProblem, movingObstacle } from '../../../src/domain/topologies/migration/moves';
+import { movesProblem, movingObstacle } from '../../../src/domain/topologies/migration/moves';
 import { planMoves } from '../../../src/domain/topologies/migration/plan-migration';
 import { master, observed, topology, view } from '../../fixtures/offline/observed';
 

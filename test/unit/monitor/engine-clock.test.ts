@@ -1,4 +1,5 @@
 // @module-tag posix
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -7,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'vitest';
 import { writeNodeLabels } from '../../../src/docker/labels';
 import { silentLog } from '../../../src/domain/model/log';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
 
 const MINUTE_MS = 60_000;
 
@@ -40,7 +41,7 @@ async function statesOn(aheadMs: number, ageMs: number): Promise<Record<string, 
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
   const host = `unix://${join(folder, 's')}`;
-  const monitor = new EngineMonitor({
+  const monitor = createMonitor({
     endpoint: async () => ({ id: host, name: 'off', host, source: 'setting' }),
     log: silentLog,
   });

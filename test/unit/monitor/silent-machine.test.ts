@@ -2,7 +2,8 @@
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../src/domain/model/log';
-import { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { createMonitor } from '../../../src/features';
+import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
 import type { NodeConnection } from '../../../src/redis/connection';
 import { Connections } from '../../../src/redis/connection-pool';
 import { LookupStalls } from '../../../src/redis/lookup-stalls';
@@ -30,7 +31,7 @@ beforeEach(async () => {
   await swarm.start('one');
   await swarm.start('two');
   const endpoint = async () => swarm.endpoint('one', 'two');
-  monitor = new EngineMonitor({ endpoint, log: silentLog, intervalMs: () => 50 });
+  monitor = createMonitor({ endpoint, log: silentLog, intervalMs: () => 50 });
   await monitor.connect();
   monitor.attention('test', 'all');
   await expect.poll(() => seen()).toEqual(['one: data', 'two: data']);

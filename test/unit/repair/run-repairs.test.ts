@@ -1,6 +1,5 @@
 // Real servers cannot be made to ignore a repair, or to produce a given problem after one.
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { applicationOn } from '../../../src/app/application';
 import { repairTopology } from '../../../src/app/repair/repair';
 import * as operations from '../../../src/app/run-operation';
 import { recheck } from '../../../src/domain/diagnosis/findings/repairs/remaining';
@@ -12,6 +11,7 @@ import { type Repair, repairWith } from '../../../src/domain/model/rules/remedy'
 import type { Finding } from '../../../src/domain/model/rules/rule';
 import { render, text } from '../../../src/domain/model/text';
 import { nodeRef } from '../../../src/domain/topologies/failover/failover-plan';
+import { applicationOn } from '../../../src/features';
 import * as checks from '../../../src/operations/repair/check-repair';
 import * as repairs from '../../../src/operations/repair/run-repair';
 import { localize } from '../../../src/ui/localize';

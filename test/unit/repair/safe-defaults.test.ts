@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { recheck } from '../../../src/domain/diagnosis/findings/repairs/remaining';
-import { type ConfigSource, lastingEdits } from '../../../src/domain/diagnosis/repair/lasting-edits';
+import { lastingEdits } from '../../../src/domain/diagnosis/repair/lasting-edits';
 import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
 import { type RepairPlan, shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
 import {
@@ -11,6 +11,7 @@ import {
 import { Failure, failureSentence } from '../../../src/domain/model/failure';
 import type { Repair } from '../../../src/domain/model/rules/remedy';
 import type { TopologySnapshot, UnreachableReason } from '../../../src/domain/model/snapshot';
+import type { ConfigSource } from '../../../src/domain/model/startup/container';
 import { render, text } from '../../../src/domain/model/text';
 import {
   answering,

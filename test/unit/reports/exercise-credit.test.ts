@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { byStep, solutionOf } from '../../../src/app/reports/exercise-steps';
 import { type ConsoleEntry, warning } from '../../../src/domain/console/entry';
 import { layoutOf } from '../../../src/domain/model/exercise/layout';
-import { STEPS } from '../../../src/domain/model/exercise/progress';
+import { STEPS } from '../../../src/domain/model/exercise-steps';
 import type { Shape } from '../../../src/domain/model/spec';
 import { text } from '../../../src/domain/model/text';
 import { withSentinels } from '../console/surroundings';

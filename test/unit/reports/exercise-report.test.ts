@@ -4,7 +4,7 @@ import { exerciseDocument } from '../../../src/app/reports/exercise-report';
 import { byStep } from '../../../src/app/reports/exercise-steps';
 import type { ConsoleEntry } from '../../../src/domain/console/entry';
 import { isLayout, layoutOf } from '../../../src/domain/model/exercise/layout';
-import { STEPS } from '../../../src/domain/model/exercise/progress';
+import { STEPS } from '../../../src/domain/model/exercise-steps';
 import { render } from '../../../src/domain/model/text';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 

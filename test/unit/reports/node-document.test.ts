@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { markdownText, width } from '../../../src/app/reports/document';
 import type { ContainerDetails, NodeFindings, ServerFound } from '../../../src/app/reports/node-report';
 import { nodeDocument } from '../../../src/app/reports/node-report';
-import { verifyDocument } from '../../../src/app/reports/operation-reports';
+import { verifyDocument } from '../../../src/app/reports/verify-report';
 import { clusterView } from '../../../src/domain/model/parse/cluster-nodes';
 import { parseInfo } from '../../../src/domain/model/parse/info';
 import { fieldsOf, sentinelView } from '../../../src/domain/model/parse/sentinel';

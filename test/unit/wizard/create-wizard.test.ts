@@ -1,9 +1,9 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled, Failure } from '../../../src/domain/model/failure';
+import type { MachineFacts } from '../../../src/domain/model/machines';
 import type { AbsentMachine } from '../../../src/domain/model/snapshot';
 import type { Spec } from '../../../src/domain/model/spec';
 import { text } from '../../../src/domain/model/text';
-import type { MachineFacts } from '../../../src/domain/topologies/create/placement';
 import { passwordStep } from '../../../src/ui/wizard/access';
 import { firstDraft } from '../../../src/ui/wizard/draft';
 import { askInTurn } from '../../../src/ui/wizard/prompt';

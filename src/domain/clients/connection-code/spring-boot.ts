@@ -7,7 +7,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../model/connection-info';
 import { LETTUCE } from '../programs/advice/java-libraries';
-import { SPRING_WATCHDOG, springProperties } from '../programs/advice/spring-boot-advice';
+import { SPRING_WATCHDOG, springProperties } from '../programs/advice/spring-boot-settings';
 import { failoverComments, failoverOptions } from './failover-options';
 
 /** A properties file is read as Latin-1, and Spring would put a variable in for a placeholder. */

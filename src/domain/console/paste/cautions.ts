@@ -1,10 +1,10 @@
 import { sentinelNodes, viewsOf } from '../../model/exercise/nodes';
+import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { ownSlots } from '../../model/topology';
 import { addressAt } from '../addresses';
 import { lossByLine, nodesOfCall, type ToolCall, toolCallIn, whyNoTool } from '../cluster-tool';
-import { isCommand } from '../command-line';
 import { findCommand, type ListedCommand } from '../command-list';
 import { maskLine } from '../hide-passwords';
 import { mayBeNoCommand, type PastedCommand } from './pasted-command';

@@ -1,7 +1,7 @@
+import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { dataNodes, observedRole } from '../../model/topology';
-import { isCommand } from '../command-line';
 import { headingAlias } from './headings';
 import type { TutorialServer } from './match-servers';
 import type { Paste } from './paste';

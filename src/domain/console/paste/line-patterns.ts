@@ -1,6 +1,6 @@
 /** What the lines of a tutorial look like. */
 
-import { isCommand } from '../command-line';
+import { isCommand } from '../../model/parse/typed-command';
 import { type Alias, addressAlias, isContainerId } from './aliases';
 import type { Role } from './headings';
 import { isTooLarge, linesOf } from './lines';

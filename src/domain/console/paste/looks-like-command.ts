@@ -1,5 +1,5 @@
+import { isCommand } from '../../model/parse/typed-command';
 import { toolCallIn } from '../cluster-tool';
-import { isCommand } from '../command-line';
 import { findCommand, type ListedCommand } from '../command-list';
 import { withAsciiSyntax } from '../full-width';
 import { DIRECTIVE, PROSE, SENTINEL_COMMAND } from './line-patterns';

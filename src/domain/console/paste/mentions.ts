@@ -1,7 +1,7 @@
+import { isCommand } from '../../model/parse/typed-command';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { idAt } from '../addresses';
 import { toolCallIn, withIds } from '../cluster-tool';
-import { isCommand } from '../command-line';
 import { type Alias, aliasOfAddress, type Fact, isNodeId, isUnread, splitAlias } from './aliases';
 import { PASTE_LIMITS } from './lines';
 import type { Mention } from './match-servers';

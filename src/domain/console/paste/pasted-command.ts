@@ -1,4 +1,4 @@
-import { isCommand } from '../command-line';
+import { isCommand } from '../../model/parse/typed-command';
 import type { Alias } from './aliases';
 import { addressAlias } from './aliases';
 

@@ -1,8 +1,8 @@
+import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { dataNodes, masterOf, observedRole, sentinelsMaster } from '../../model/topology';
 import { getOrCreate } from '../../model/util/cache';
-import { isCommand } from '../command-line';
 import type { Role } from './headings';
 import { WRITE } from './line-patterns';
 import type { PastedCommand } from './pasted-command';

@@ -1,7 +1,8 @@
 /** Finds the call of redis-cli in one command of a shell. */
 
+import { isCommand } from '../../model/parse/typed-command';
 import { toolWords } from '../cluster-tool';
-import { isCommand, joinWords } from '../command-line';
+import { joinWords } from '../command-line';
 import { addressAlias, DEFAULT_PORT } from './aliases';
 import type { PastedCommand } from './pasted-command';
 import { isTrib, readTool } from './read-tool';

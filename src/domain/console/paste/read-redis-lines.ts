@@ -1,6 +1,6 @@
 /** Reads the lines that are written for Redis itself: behind its prompt, without one, or in a configuration file. */
 
-import { isCommand } from '../command-line';
+import { isCommand } from '../../model/parse/typed-command';
 import { withAsciiSyntax } from '../full-width';
 import type { Where } from './author-session';
 import { COMMENT, SETTING } from './line-patterns';

@@ -1,11 +1,11 @@
 /** Replaces the tutorial's addresses, ids and names in a command with ours. */
 
+import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { dataNodes } from '../../model/topology';
 import { addressAt, addressWords, clusterIdOf, idAt } from '../addresses';
 import { type ToolCall, toolWords, withIds } from '../cluster-tool';
-import { isCommand } from '../command-line';
 import type { ListedCommand } from '../command-list';
 import { asSentinelSet, slotRangesIn } from '../rewrite';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';

@@ -1,6 +1,6 @@
 /** Tells the files of several sentinels from one file for all of them. */
 
-import { isCommand } from '../command-line';
+import { isCommand } from '../../model/parse/typed-command';
 import { type Alias, SENTINEL_PORT, splitAlias } from './aliases';
 import type { FileOrigin } from './config-file';
 import type { PastedCommand } from './pasted-command';

@@ -1,4 +1,5 @@
-import { decode, splitLine } from '../command-line';
+import { decode } from '../../model/parse/typed-command';
+import { splitLine } from '../command-line';
 import { findCommand, type ListedCommand } from '../command-list';
 
 export function fits({ arity }: ListedCommand, { length }: readonly string[]): boolean {

@@ -1,9 +1,9 @@
 /** Deals with the commands whose server the text does not name. In a text about several, `127.0.0.1:6379` is each in turn. */
 
+import { isCommand } from '../../model/parse/typed-command';
 import { groupBy } from '../../model/util/group-by';
 import { addressAt } from '../addresses';
 import { toolCallIn } from '../cluster-tool';
-import { isCommand } from '../command-line';
 import {
   type Alias,
   aliasOfAddress,

@@ -10,6 +10,7 @@ import {
 } from '../../model/addresses/addresses';
 import { placeName } from '../../model/addresses/server-url';
 import { connectionInfo, natMapOf } from '../../model/connection-info';
+import type { AccessCure, ClientPlace, NodeCure, Verdict } from '../../model/observed/client-access';
 import type { SettingName } from '../../model/observed/evidence';
 import { configWord } from '../../model/quoting';
 import { HOST } from '../../model/rules/networks';
@@ -18,7 +19,6 @@ import { type Text, text } from '../../model/text';
 import { observedRole, rightfulMaster } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { BUS_OFFSET, setting } from '../links/ends';
-import type { AccessCure, ClientPlace, NodeCure, Verdict } from './client-access';
 import { type ClientWalk, foundAt } from './client-route';
 import { DEFAULT_BRIDGE, HostPorts, PORT } from './host-ports';
 

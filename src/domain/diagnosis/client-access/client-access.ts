@@ -1,49 +1,10 @@
+import {
+  type AccessCure,
+  CLIENT_PLACES,
+  type ClientAccess,
+  type ClientPlace,
+} from '../../model/observed/client-access';
 import { type Text, text } from '../../model/text';
-
-/** What one node needs, so that clients outside its network can reach it. */
-export interface NodeCure {
-  readonly nodeId: string;
-  readonly name: string;
-  /** Ports that have to be published, as `docker run -p` takes them. */
-  readonly publish: readonly string[];
-  /** Lines for its configuration file. */
-  readonly settings: readonly string[];
-}
-
-export interface AccessCure {
-  readonly nodes: readonly NodeCure[];
-  /** How to make those changes, and what they cost. */
-  readonly notes: readonly Text[];
-  /** What works without a change to any server. */
-  readonly alternative: Text;
-  /** The addresses that clients are sent to, and those at which the same servers were found from here. */
-  readonly addressMap: Readonly<Record<string, string>>;
-}
-
-/** This machine, a container beside the servers, and another machine. */
-export const CLIENT_PLACES = ['host', 'container', 'remote'] as const;
-
-export type ClientPlace = (typeof CLIENT_PLACES)[number];
-
-/** Whether a client without an address map can use a topology from one place. */
-export interface Verdict {
-  readonly answer: 'yes' | 'no' | 'unknown';
-  /** Whether we have connected from there. If not, it is worked out from addresses, ports and settings. */
-  readonly isTried: boolean;
-  /** Why not, or the limits of a yes. */
-  readonly reason?: Text | undefined;
-  /** Where the client begins, for a yes without limits. */
-  readonly way?: Text | undefined;
-  /** Set for a no if nothing suggests that a client is meant to be there. */
-  readonly isIntended?: boolean | undefined;
-  readonly cure?: AccessCure | undefined;
-}
-
-/** It never affects the health. */
-export interface ClientAccess extends Readonly<Record<ClientPlace, Verdict>> {
-  /** The host name of this machine. */
-  readonly machine: string;
-}
 
 /** The place that the user names if it fails, or else the first that fails although a client may be meant to be there. */
 export function failingPlace(access: ClientAccess | undefined, named?: ClientPlace): ClientPlace | undefined {

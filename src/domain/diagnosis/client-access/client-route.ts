@@ -2,6 +2,7 @@
 
 import { type Place, placeName } from '../../model/addresses/server-url';
 import { peerReportOn } from '../../model/answers/peer-reports';
+import type { Arrival } from '../../model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { nodeAt, peersById, rightfulMaster } from '../../model/topology';
@@ -19,14 +20,6 @@ export interface Redirection extends Stop {
   /** Set if a cluster node says this of itself. */
   readonly isOwnWord?: boolean;
 }
-
-/**
- * What a client meets at an address. `silent`: nothing replies. `refused`: the server turns it away. `other`: another server
- * or program replies. `unverified`: a server replies, but does not say which it is.
- */
-export type Arrival =
-  | { readonly outcome: 'reached' }
-  | { readonly outcome: 'silent' | 'refused' | 'other' | 'unverified'; readonly cause: string };
 
 /** What a client on this machine has met. */
 export interface ClientWalk {

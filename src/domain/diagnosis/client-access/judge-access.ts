@@ -2,13 +2,12 @@ import { machineOf, publishedAt } from '../../model/addresses/addresses';
 import { placeName } from '../../model/addresses/server-url';
 import { isDown } from '../../model/answers/peer-reports';
 import { someNames } from '../../model/node-names';
+import type { Arrival, ClientAccess, ClientPlace, Verdict } from '../../model/observed/client-access';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { observedRole } from '../../model/topology';
 import { accessCure } from './access-cure';
-import type { ClientAccess, ClientPlace, Verdict } from './client-access';
 import {
-  type Arrival,
   type ClientWalk,
   firstNodes,
   isRunning,

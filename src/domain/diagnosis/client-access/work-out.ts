@@ -9,6 +9,7 @@ import {
 } from '../../model/addresses/addresses';
 import { placeName } from '../../model/addresses/server-url';
 import { someNames } from '../../model/node-names';
+import type { ClientPlace, Verdict } from '../../model/observed/client-access';
 import { placeOf } from '../../model/rules/address-place';
 import { HOST } from '../../model/rules/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
@@ -16,7 +17,6 @@ import { type Text, text } from '../../model/text';
 import { isOwnHost, setting } from '../links/ends';
 import { isProtected } from '../links/handshake';
 import { ADMIT_OTHERS } from './access-cure';
-import type { ClientPlace, Verdict } from './client-access';
 import {
   type ClientWalk,
   firstNodes,

@@ -1,4 +1,4 @@
-import { currentStep, type StepId } from '../../model/exercise/progress';
+import { currentStep, type StepId } from '../../model/exercise-steps';
 import type { RuleId } from '../../model/rules/rule-id';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { observedRole, ownSlots } from '../../model/topology';

@@ -1,8 +1,8 @@
 import { isUnchecked } from '../../model/answers/peer-reports';
 import { whyNotAsked } from '../../model/health/node-health';
 import { someNames } from '../../model/node-names';
+import type { Gap } from '../../model/rules/examination';
 import type { Input, Rule } from '../../model/rules/rule';
-import type { RuleId } from '../../model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Ability, isListed, sourceCan } from '../../model/sources';
 import { joinTexts, type Text, text } from '../../model/text';
@@ -108,17 +108,6 @@ export function runnableRules(rules: readonly Rule[], snapshot: TopologySnapshot
   );
   if (lacking('everyNode', snapshot).length > 0) missing.push('everyNode');
   return rules.filter(({ needs }) => !needs.some((input) => missing.includes(input)));
-}
-
-/** Something that could not be checked. */
-export interface Gap {
-  readonly input: Input;
-  /** What, and why. */
-  readonly reason: Text;
-  /** Node ids. */
-  readonly nodes: readonly string[];
-  /** The rules that need the input. */
-  readonly rules: readonly RuleId[];
 }
 
 /** What the rules could not check in a snapshot with evidence. */

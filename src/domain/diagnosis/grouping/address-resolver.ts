@@ -1,6 +1,7 @@
 import { isAddress, isHostAlias, isLocalhost } from '../../model/addresses/addresses';
 import type { Place } from '../../model/addresses/server-url';
-import { inOneProject, projectOf, serviceOf } from './compose';
+import { projectOf, serviceOf } from '../../model/compose-labels';
+import { inOneProject } from './compose';
 import {
   type AddressRecord,
   historyOf,

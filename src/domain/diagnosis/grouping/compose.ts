@@ -1,16 +1,5 @@
+import { projectOf } from '../../model/compose-labels';
 import { type ContainerPlace, namespaceOf } from './sighting';
-
-type Labeled = Pick<ContainerPlace, 'rawLabels'>;
-
-export const projectOf = (row: Labeled): string | undefined => nameIn(row, 'com.docker.compose.project');
-
-export const serviceOf = (row: Labeled): string | undefined => nameIn(row, 'com.docker.compose.service');
-
-/** Anyone can write labels, so invalid names are ignored. */
-function nameIn({ rawLabels }: Labeled, label: string): string | undefined {
-  const name = rawLabels[label];
-  return name !== undefined && /^[a-z0-9][\w.-]*$/i.test(name) ? name : undefined;
-}
 
 export const inOneProject = (a: ContainerPlace, b: ContainerPlace): boolean =>
   projectOf(a) !== undefined && projectOf(a) === projectOf(b);

@@ -1,8 +1,9 @@
 import { isAddress, isLocalhost } from '../../model/addresses/addresses';
+import { projectOf } from '../../model/compose-labels';
 import { getOrCreate } from '../../model/util/cache';
 import { shareHistory } from '../../topologies/copies/compare-replies';
 import { AddressResolver, hostToDial } from './address-resolver';
-import { areNeighbors, inOneProject, projectOf } from './compose';
+import { areNeighbors, inOneProject } from './compose';
 import { DisjointSets } from './disjoint-sets';
 import {
   areStrangers,

@@ -1,16 +1,9 @@
 import { isAddress, isHostAlias, isLocalhost, isPublic } from '../../model/addresses/addresses';
+import { projectOf, serviceOf } from '../../model/compose-labels';
 import { countSlots, SLOT_COUNT, uniteSlots } from '../../model/slot-ranges';
 import { shareHistory } from '../../topologies/copies/compare-replies';
 import { hasAddress, hostnamesOf } from './address-resolver';
-import {
-  areNeighbors,
-  inOneProject,
-  isGuestOf,
-  ownNetworksOf,
-  projectOf,
-  serviceOf,
-  shareNetwork,
-} from './compose';
+import { areNeighbors, inOneProject, isGuestOf, ownNetworksOf, shareNetwork } from './compose';
 import { type PeerReference, peerReferences } from './peer-references';
 import { listensOn, type ServerRecord, type Sighting } from './sighting';
 

@@ -1,7 +1,9 @@
+import type { OwnAddress } from '../../model/addresses/node-address';
 import type { Place } from '../../model/addresses/server-url';
 import type { PeerReport } from '../../model/answers/peer-reports';
 import type { PodFacts } from '../../model/observed/pod-facts';
 import type { Answer, ContainerFacts } from '../../model/snapshot';
+import type { ContainerAlias, Monitored } from '../../model/startup/container';
 
 /** The answer of a node that is able to report on itself and others. */
 export type LiveAnswer = Extract<Answer, { kind: 'data' | 'sentinel' }>;
@@ -40,20 +42,6 @@ export interface ContainerPlace {
   readonly hostNetwork: boolean;
   /** The id of the container whose network it shares, if any. */
   readonly joins?: string | undefined;
-}
-
-/** A master named in a sentinel's file. */
-export interface Monitored {
-  readonly name: string;
-  readonly ip: string;
-  readonly port: number;
-}
-
-/** A name that one container has for another, as with `--link`. */
-export interface ContainerAlias {
-  /** Its name, or the beginning of its id. */
-  readonly container: string;
-  readonly alias: string;
 }
 
 /** A port of a container. */
@@ -104,15 +92,6 @@ export interface AddressRecord extends SightingFacts {
   readonly pod?: PodFacts;
   /** Set if it uses TLS, unless all servers of its topology do. */
   readonly tls?: 'server';
-}
-
-/** Where a server sees itself. */
-export interface OwnAddress {
-  /** Whether we reach it without a port forward, proxy or address translation. */
-  readonly isDirect: boolean;
-  /** An address of its own network interface; undefined if no connection shows one. */
-  readonly host: string | undefined;
-  readonly port: number;
 }
 
 export const inContainer = (sighting: Sighting): sighting is ServerRecord => sighting.row !== undefined;

@@ -8,15 +8,9 @@ import { type Text, text } from '../../model/text';
 import { containerOf, nodeAt, observedRole, rootMaster } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { SOON_MS } from '../../topologies/create/tls';
-import {
-  nodeRef,
-  type PauseMethod,
-  pauseCommands,
-  pauseMethodOf,
-  REWRITE,
-  type RedisCommand,
-} from '../../topologies/failover/failover-plan';
+import { nodeRef, pauseCommands, REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { failingOver } from '../../topologies/failover/plan-failover';
+import { pauseForStop, STOPPED_MS } from '../../topologies/take-down/master-data';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import { planMeetAgain } from './meet';
@@ -32,13 +26,6 @@ import {
   responds,
   waitAtEnd,
 } from './repair-plan';
-
-/** How long writes are held while a container stops, which may take 30 s. ms */
-export const STOPPED_MS = 40_000;
-
-/** How to hold writes on a server that is about to be stopped; undefined if it is not a master or cannot hold them. */
-export const pauseForStop = (node: NodeSnapshot): PauseMethod | undefined =>
-  observedRole(node) === 'master' ? pauseMethodOf(node) : undefined;
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
 function beforeStop(node: NodeSnapshot): RedisCommand[] {

@@ -7,6 +7,7 @@ import type { Mount } from '../../model/observed/evidence';
 import { configWords, shellWord } from '../../model/quoting';
 import { networksOf } from '../../model/rules/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { ConfigSource } from '../../model/startup/container';
 import { imageNamed } from '../../model/startup/images';
 import { render, type Text, text } from '../../model/text';
 import { masterOf, observedRole } from '../../model/topology';
@@ -22,16 +23,6 @@ import {
   volumeNameFor,
   writesFile,
 } from './repair-plan';
-
-/** What a server is configured by when its container starts. Contains secrets. */
-export interface ConfigSource {
-  /** Its Compose service. */
-  readonly service: string | undefined;
-  readonly entryPoint?: readonly string[];
-  /** The options of its command, as configuration lines. */
-  readonly options: string;
-  readonly file: { readonly path: string; readonly content: string } | undefined;
-}
 
 type Sources = ReadonlyMap<string, ConfigSource>;
 

@@ -1,6 +1,7 @@
 import { isAddress } from '../../model/addresses/addresses';
 import { removeBundled } from '../../model/config/bundled-modules';
 import type { SettingChange } from '../../model/config/edit';
+import { TLS_FOLDER } from '../../model/config/node-paths';
 import type { SaveObstacle } from '../../model/config/saving';
 import { shortContainerId } from '../../model/format';
 import { MASK, maskCommand } from '../../model/mask';
@@ -11,7 +12,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { containerOf, masterOf, observedRole } from '../../model/topology';
 import type { Overwrite } from '../../topologies/copies/compare-replies';
-import { READ_CERTIFICATES, TLS_FOLDER } from '../../topologies/create/tls';
+import { READ_CERTIFICATES } from '../../topologies/create/tls';
 import {
   type NodeRef,
   nodeRef,
@@ -419,12 +420,6 @@ function recreated(change: Extract<RepairStep, { kind: 'recreate' }>['change']):
     case 'publish':
       return '--publish 127.0.0.1:…';
   }
-}
-
-/** The only node that answers as master; undefined if there is none or several. */
-export function onlyMaster({ nodes }: TopologySnapshot): NodeSnapshot | undefined {
-  const masters = nodes.filter((n) => observedRole(n) === 'master');
-  return masters.length === 1 ? masters[0] : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { isMerelyUnasked } from '../../model/health/node-health';
 import { unresolvedNames } from '../../model/logs/log-causes';
+import { machinesOf } from '../../model/machines';
 import type { Repair } from '../../model/rules/remedy';
 import { majorityOf } from '../../model/sizes';
 import { countSlots } from '../../model/slot-ranges';
@@ -8,7 +9,7 @@ import { isReadOnly } from '../../model/sources';
 import { type Text, text } from '../../model/text';
 import { masterOf, observedRole, votingMasters } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
-import { machinesOf, vitalMachines } from '../../topologies/create/placement';
+import { vitalMachines } from '../../topologies/create/placement';
 import {
   type NodeRef,
   nodeRef,

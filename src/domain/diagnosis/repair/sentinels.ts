@@ -3,7 +3,7 @@ import { GLOBAL_SENTINEL_SETTINGS } from '../../model/parse/sentinel';
 import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { nodeAt, observedRole, seenByMaster } from '../../model/topology';
+import { nodeAt, observedRole, onlyMaster, seenByMaster } from '../../model/topology';
 import { type NodeRef, nodeRef, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { failingOver } from '../../topologies/failover/plan-failover';
 import { isBeforePromotion, resetCommand } from '../../topologies/failover/sentinel-reset';
@@ -15,7 +15,6 @@ import {
   hostnameOf,
   masterPlace,
   noRepair,
-  onlyMaster,
   PASSWORD,
   type Planned,
   plan,

@@ -1,5 +1,5 @@
 import { isSlow } from '../../model/answers/slow-nodes';
-import { isBeingWired } from '../../model/exercise/progress';
+import { isBeingWired } from '../../model/exercise-steps';
 import { type SlotRange, slotsWithout, uniteSlots } from '../../model/slot-ranges';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';

@@ -1,9 +1,9 @@
 import { type DrillReport, isDrillReport } from '../../clients/drill/drill-result';
 import { isProgramsReport } from '../../clients/programs/program-guards';
 import type { ProgramsReport } from '../../clients/programs/program-impact';
+import { areMoves, type Move } from '../../model/slots/move';
 import { isText, type Text } from '../../model/text';
 import { isRecord } from '../../model/util/json';
-import { areMoves, type Move } from '../../topologies/migration/moves';
 
 const TIMELINE_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;
 

@@ -1,8 +1,8 @@
 import type { DrillReport } from '../../clients/drill/drill-result';
 import type { ProgramsReport } from '../../clients/programs/program-impact';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../../model/slot-ranges';
+import type { Move } from '../../model/slots/move';
 import { nameList, type Text, text } from '../../model/text';
-import type { Move } from '../../topologies/migration/moves';
 import type { Severity, TimelineKind, Topic } from './entry';
 
 /**

@@ -10,3 +10,12 @@ export function isAt(node: NodeSnapshot, ip: string, port: number): boolean {
   if (addresses?.includes(`${ip}:${port}`)) return true;
   return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
+
+/** Where a server sees itself. */
+export interface OwnAddress {
+  /** Whether we reach it without a port forward, proxy or address translation. */
+  readonly isDirect: boolean;
+  /** An address of its own network interface; undefined if no connection shows one. */
+  readonly host: string | undefined;
+  readonly port: number;
+}

@@ -26,3 +26,6 @@ function mayMatchHello(glob: string): boolean {
   if (!/^[\w:*?]*$/.test(glob)) return false;
   return new RegExp(`^${glob.replace(/\*+/g, '.*').replaceAll('?', '.')}$`).test(HELLO_CHANNEL);
 }
+
+/** How the names of the loader and of the disabled users begin. */
+export const LOCKOUT_PREFIX = 'redis-topology-lab-restore-';

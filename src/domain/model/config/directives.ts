@@ -66,3 +66,7 @@ export function numberIn(value: string): number | undefined {
   if (digits === undefined) return undefined;
   return Number(digits) * (bytes ? 1024 : 1000) ** ['', 'k', 'm', 'g'].indexOf(prefix);
 }
+
+/** The password set in a configuration file; undefined if there is none. */
+export const passwordIn = (conf: string): string | undefined =>
+  lastOf('requirepass', directivesIn(conf))?.[0];

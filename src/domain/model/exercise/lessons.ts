@@ -1,7 +1,7 @@
+import type { StepId } from '../exercise-steps';
 import type { Shape } from '../spec';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
-import type { StepId } from './progress';
 
 export const EXERCISES: Readonly<Record<Shape, { readonly title: Text; readonly summary: Text }>> = {
   replication: {

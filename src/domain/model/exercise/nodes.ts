@@ -1,8 +1,5 @@
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
-import { masterOf, observedRole, selfPeer } from '../topology';
-
-/** The name under which the learner's sentinels monitor the master. */
-export const MASTER_NAME = 'mymaster';
+import { masterOf, observedRole } from '../topology';
 
 /** What the learner is told to configure. After a split vote, sentinels wait for twice the failover timeout. */
 export const SENTINEL_SETTINGS = { quorum: 2, downAfterMs: 5000, failoverTimeoutMs: 10_000 } as const;
@@ -34,7 +31,3 @@ export function linkedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): No
   const master = facts?.role === 'replica' && facts.link === 'up' ? masterOf(node, snapshot) : undefined;
   return master && observedRole(master) === 'master' ? master : undefined;
 }
-
-/** Whether a cluster node has completed its handshake with another. */
-export const knows = ({ answer }: NodeSnapshot, other: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.cluster?.peers.some(({ id }) => id === selfPeer(other)?.id) ?? false);

@@ -1,6 +1,5 @@
+import { currentStep, STEPS, type StepId } from '../exercise-steps';
 import type { ExerciseProgress, TopologySnapshot } from '../snapshot';
-import type { Shape } from '../spec';
-import { type Text, text } from '../text';
 import { deepEqual } from '../util/deep-equal';
 import { allHaveMet, slotsAreShared, threePairs } from './cluster-goals';
 import { copiedKeysIn, mastersHaveOwnKeys } from './copied-keys';
@@ -30,33 +29,7 @@ const GOALS = {
   pair: inTurn(allHaveMet, threePairs),
   slots: inTurn(allHaveMet, threePairs, slotsAreShared),
   spread: inTurn(allHaveMet, threePairs, slotsAreShared, mastersHaveKeys, keysAreCopied),
-} satisfies Record<string, Check>;
-
-export type StepId = keyof typeof GOALS;
-
-/** The steps of each exercise. Progress is stored as a count, so steps can only be added at the end. */
-export const STEPS: Readonly<Record<Shape, readonly StepId[]>> = {
-  replication: ['firstReplica', 'secondReplica', 'write'],
-  sentinel: ['replicas', 'monitor', 'timeouts', 'failover', 'rejoin', 'writeAgain'],
-  cluster: ['meet', 'pair', 'slots', 'spread'],
-};
-
-/** Each exercise builds on the one before. */
-export const EXERCISE_ORDER: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
-
-export const nextExercise = (shape: Shape): Shape | undefined =>
-  EXERCISE_ORDER[EXERCISE_ORDER.indexOf(shape) + 1];
-
-/** Until these steps are done, the nodes cannot work as a topology. */
-const WIRING: readonly StepId[] = [
-  'firstReplica',
-  'secondReplica',
-  'replicas',
-  'monitor',
-  'meet',
-  'pair',
-  'slots',
-];
+} satisfies Record<StepId, Check>;
 
 /** What keeps a step from being done, and what to try; empty if the servers are in its state. */
 export const shortcomings = (step: StepId, snapshot: TopologySnapshot): readonly Shortcoming[] =>
@@ -64,14 +37,6 @@ export const shortcomings = (step: StepId, snapshot: TopologySnapshot): readonly
 
 export const isReached = (step: StepId, snapshot: TopologySnapshot): boolean =>
   shortcomings(step, snapshot).length === 0;
-
-/** The step that the learner is at; undefined if there is no exercise, or all its steps are done. */
-export const currentStep = ({ exercise, state }: TopologySnapshot): StepId | undefined =>
-  exercise && state === 'complete' ? STEPS[exercise.shape][exercise.done] : undefined;
-
-/** Whether a learner has yet to connect the nodes. */
-export const isBeingWired = (snapshot: TopologySnapshot): boolean =>
-  WIRING.some((step) => step === currentStep(snapshot));
 
 /**
  * Ticks the next steps as far as the servers are in their state. A step stays ticked: later ones undo earlier ones.
@@ -92,14 +57,4 @@ export function advance(progress: ExerciseProgress, snapshot: TopologySnapshot):
 export function awaitsDiagnosis(snapshot: TopologySnapshot): boolean {
   const step = currentStep(snapshot);
   return step !== undefined && step === STEPS[snapshot.shape].at(-1) && isReached(step, snapshot);
-}
-
-/** Where the learner is, in words; undefined if no step is left. */
-export function describeProgress(snapshot: TopologySnapshot): Text | undefined {
-  const { exercise } = snapshot;
-  return (
-    exercise &&
-    currentStep(snapshot) &&
-    text('Exercise, step {0} of {1}', exercise.done + 1, STEPS[exercise.shape].length)
-  );
 }

@@ -1,15 +1,9 @@
+import { MASTER_NAME } from '../exercise-steps';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
 import { dataNodes, isAt, nodeAt, observedRole, rightfulMaster } from '../topology';
 import { hasOwnKey } from './copied-keys';
-import {
-  MASTER_NAME,
-  mastersOf,
-  SENTINEL_SETTINGS,
-  SHORT_DOWN_AFTER_MS,
-  sentinelNodes,
-  viewsOf,
-} from './nodes';
+import { mastersOf, SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS, sentinelNodes, viewsOf } from './nodes';
 import {
   allRespond,
   type Check,

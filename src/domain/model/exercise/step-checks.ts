@@ -1,5 +1,5 @@
+import type { StepId } from '../exercise-steps';
 import { type Text, text } from '../text';
-import type { StepId } from './progress';
 
 /** How a report shows that a step was done. */
 interface StepCheck {

@@ -1,6 +1,6 @@
 import { type PeerReport, peerReportOn } from '../answers/peer-reports';
 import { clientRefusal } from '../answers/refusals';
-import { describeProgress } from '../exercise/progress';
+import { describeProgress } from '../exercise-steps';
 import { formatBytes, formatCount } from '../format';
 import { shortStatus } from '../observed/pod-facts';
 import type { Finding } from '../rules/rule';

@@ -1,5 +1,5 @@
 import { clientRefusal, writeRefusal } from '../answers/refusals';
-import { isBeingWired } from '../exercise/progress';
+import { isBeingWired } from '../exercise-steps';
 import type { Finding } from '../rules/rule';
 import type { RuleId } from '../rules/rule-id';
 import { slotsWithout } from '../slot-ranges';

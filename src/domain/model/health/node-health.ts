@@ -1,7 +1,6 @@
 import { peerReportOn } from '../answers/peer-reports';
 import { clientRefusal, writeRefusal } from '../answers/refusals';
-import { knows } from '../exercise/nodes';
-import { isBeingWired } from '../exercise/progress';
+import { isBeingWired } from '../exercise-steps';
 import { formatBytes, formatDuration } from '../format';
 import { shortNameList } from '../node-names';
 import { shortStatus } from '../observed/pod-facts';
@@ -17,7 +16,7 @@ import type {
 } from '../snapshot';
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
-import { isAt, masterOf, nodeAt, observedRole, sentinelsMaster } from '../topology';
+import { isAt, knows, masterOf, nodeAt, observedRole, sentinelsMaster } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 import { groupBy } from '../util/group-by';
 import { fullSyncOf } from './full-sync';

@@ -1,6 +1,6 @@
 import { isUnchecked } from '../answers/peer-reports';
 import { clientRefusal, turnsUsAway } from '../answers/refusals';
-import { isBeingWired } from '../exercise/progress';
+import { isBeingWired } from '../exercise-steps';
 import { formatDuration } from '../format';
 import { shortStatus } from '../observed/pod-facts';
 import { formatSlots, type SlotRange } from '../slot-ranges';

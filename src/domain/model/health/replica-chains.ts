@@ -1,4 +1,4 @@
-import { isBeingWired } from '../exercise/progress';
+import { isBeingWired } from '../exercise-steps';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import {
   masterOf,

@@ -1,5 +1,5 @@
 import { turnsUsAway, writeRefusal } from '../answers/refusals';
-import { describeProgress, isBeingWired } from '../exercise/progress';
+import { describeProgress, isBeingWired } from '../exercise-steps';
 import { shortNameList } from '../node-names';
 import { isOutOfSight } from '../rules/address-place';
 import { groupAlike, sayOnce } from '../rules/alike';

@@ -45,3 +45,27 @@ export const assignmentIn = (line: string): [string, Traced] => [
   line.slice(0, line.indexOf('=')),
   untraced(line.slice(line.indexOf('=') + 1)),
 ];
+
+/** A master named in a sentinel's file. */
+export interface Monitored {
+  readonly name: string;
+  readonly ip: string;
+  readonly port: number;
+}
+
+/** A name that one container has for another, as with `--link`. */
+export interface ContainerAlias {
+  /** Its name, or the beginning of its id. */
+  readonly container: string;
+  readonly alias: string;
+}
+
+/** What a server is configured by when its container starts. Contains secrets. */
+export interface ConfigSource {
+  /** Its Compose service. */
+  readonly service: string | undefined;
+  readonly entryPoint?: readonly string[];
+  /** The options of its command, as configuration lines. */
+  readonly options: string;
+  readonly file: { readonly path: string; readonly content: string } | undefined;
+}

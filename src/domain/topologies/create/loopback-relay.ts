@@ -4,8 +4,9 @@
  * masters. The relay makes the announced addresses true: it listens on the other nodes' ports at the container's
  * 127.0.0.1, and passes connections on over the container's network, so that a disconnect cuts them too.
  */
+
+import { DATA_CONF, DATA_DIR } from '../../model/config/node-paths';
 import { atLeast, type ServerVersion } from '../../model/images/server-version';
-import { DATA_CONF, DATA_DIR } from './plan-topology';
 
 /**
  * Perl, because the official Debian images have no other program that can listen; it needs only `perl-base`. The command

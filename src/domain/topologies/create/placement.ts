@@ -1,4 +1,5 @@
 import { isLoopback, isPublic } from '../../model/addresses/addresses';
+import { type MachineFacts, machinesOf } from '../../model/machines';
 import type { IntendedRole, NodeSnapshot } from '../../model/snapshot';
 import type { Spec } from '../../model/spec';
 import { type Text, text } from '../../model/text';
@@ -10,15 +11,6 @@ interface Placeable {
   /** Undefined for sentinels. */
   readonly shard: number | undefined;
   readonly machine?: string | undefined;
-}
-
-/** A machine of a Swarm, as its engine describes it. */
-export interface MachineFacts {
-  readonly name: string;
-  /** Its address in the Swarm. */
-  readonly address: string;
-  /** Of Docker, such as 27.3.1. */
-  readonly version: string;
 }
 
 /** Whether all traffic of a new topology is encrypted. An encrypted network does not cover published ports. */
@@ -94,11 +86,6 @@ function compare(a: readonly number[], b: readonly number[]): number {
 export const firstOnEachMachine = <T extends { readonly machine?: string | undefined }>(
   nodes: readonly T[],
 ): T[] => nodes.filter(({ machine }, i) => nodes.findIndex((one) => one.machine === machine) === i);
-
-/** The machines of a Swarm that some nodes are on. */
-export const machinesOf = (nodes: readonly Pick<NodeSnapshot, 'container'>[]): string[] => [
-  ...new Set(nodes.flatMap(({ container }) => container?.machine ?? [])),
-];
 
 /** The machines whose failure would leave fewer than `needed` of some nodes. */
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {

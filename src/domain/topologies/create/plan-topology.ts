@@ -1,3 +1,4 @@
+import { DATA_DIR } from '../../model/config/node-paths';
 import type { ServerVersion } from '../../model/images/server-version';
 import type { Secrets } from '../../model/secrets';
 import type { SlotRange } from '../../model/slot-ranges';
@@ -8,19 +9,6 @@ import { allotSlots, nodesConf, type PlannedClusterNode } from './cluster-config
 import { placeNodes } from './placement';
 import { redisConf, sentinelConf } from './server-config';
 import { tlsFiles } from './tls';
-
-/** Where every node keeps its configuration and data: the images' own working directory, on a named volume. */
-export const DATA_DIR = '/data';
-
-export const DATA_CONF = `${DATA_DIR}/redis.conf`;
-
-export const SENTINEL_CONF = `${DATA_DIR}/sentinel.conf`;
-
-/**
- * File in the first node's volume, written once readiness has been proven; without it a topology is incomplete. It is a
- * file because labels cannot be changed after a container is created.
- */
-export const COMPLETE_MARK = '.topology-complete';
 
 interface PlannedFile {
   readonly name: string;

@@ -3,11 +3,10 @@
  * topology start with the lockout of a restore (lockout/lockout.ts) in their configuration files.
  */
 
-import { directivesIn } from '../../model/config/directives';
+import { directivesIn, passwordIn } from '../../model/config/directives';
 import { configString } from '../../model/quoting';
 import type { Spec } from '../../model/spec';
 import { commandRules, denyingRules } from '../lockout/lockout';
-import { passwordIn } from './server-config';
 
 /** Ending a lockout takes both commands. */
 export const canLockOut = ({ extraConfig }: Spec): boolean =>

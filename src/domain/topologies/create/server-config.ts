@@ -1,5 +1,4 @@
 import { HOST_NAME } from '../../model/addresses/addresses';
-import { directivesIn, lastOf } from '../../model/config/directives';
 import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { configString } from '../../model/quoting';
 import { type Login, passwordForSentinels, type Secrets } from '../../model/secrets';
@@ -75,10 +74,6 @@ export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server:
   const auth = sentinelAuthLines(spec, secrets, server);
   return [...listening(spec, port, 'sentinel'), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
 }
-
-/** The password set in a configuration file; undefined if there is none. */
-export const passwordIn = (conf: string): string | undefined =>
-  lastOf('requirepass', directivesIn(conf))?.[0];
 
 /** The command that tells a sentinel how to log in to the servers of a master name. */
 export function setLogin(masterName: string, { user, password }: Login): string[] {

@@ -1,9 +1,5 @@
+import { CA_CERTIFICATE, TLS_FOLDER } from '../../model/config/node-paths';
 import type { CertifiedNode, Issuer } from '../../model/secrets';
-
-/** Relative to a node's data directory. Whoever can read it can impersonate the node. */
-export const TLS_FOLDER = 'tls';
-
-export const CA_CERTIFICATE = `${TLS_FOLDER}/ca.crt`;
 
 export const NODE_CERTIFICATE = `${TLS_FOLDER}/node.crt`;
 

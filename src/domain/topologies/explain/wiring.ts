@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../model/exercise/progress';
+import { isBeingWired } from '../../model/exercise-steps';
 import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { configWord } from '../../model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../model/slot-ranges';

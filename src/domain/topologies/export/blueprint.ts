@@ -1,5 +1,5 @@
 import { HOST_NAME } from '../../model/addresses/addresses';
-import { isBeingWired } from '../../model/exercise/progress';
+import { isBeingWired } from '../../model/exercise-steps';
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
 import type { ServerVersion } from '../../model/images/server-version';
 import type { BundledModules } from '../../model/observed/evidence';

@@ -1,5 +1,5 @@
 import { announcedFor } from '../../model/connection-info';
-import { isBeingWired } from '../../model/exercise/progress';
+import { isBeingWired } from '../../model/exercise-steps';
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { type ClusterSpec, defaultSpec, type Spec } from '../../model/spec';

@@ -1,4 +1,5 @@
 import { explainDirective } from '../../model/config/explain-directive';
+import { CA_CERTIFICATE } from '../../model/config/node-paths';
 import { atLeast, type ServerVersion } from '../../model/images/server-version';
 import { configWord, shellWord } from '../../model/quoting';
 import type { SlotRange } from '../../model/slot-ranges';
@@ -6,7 +7,6 @@ import { type Text, text } from '../../model/text';
 import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../create/acl';
 import { ALLOW_PLAIN_BUS, busSettingCommand } from '../create/cluster-bus';
 import { HOLDER_SCRIPT } from '../create/shared-network';
-import { CA_CERTIFICATE } from '../create/tls';
 import {
   type Blueprint,
   type BlueprintNode,

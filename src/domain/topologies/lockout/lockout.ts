@@ -6,9 +6,6 @@
  * together in a restart, or are saved together if a sentinel sends CONFIG REWRITE. Passwords are never touched.
  */
 
-/** How the names of the loader and of the disabled users begin. */
-export const LOCKOUT_PREFIX = 'redis-topology-lab-restore-';
-
 /** The rules of each user, as ACL LIST has them. */
 export type Users = ReadonlyMap<string, readonly string[]>;
 

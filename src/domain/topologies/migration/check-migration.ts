@@ -1,8 +1,8 @@
 import { eachSlot, formatSlots, rangesOf } from '../../model/slot-ranges';
+import type { Move } from '../../model/slots/move';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { observedRole, ownSlots } from '../../model/topology';
-import type { Move } from './moves';
 
 /** What contradicts that these slots have moved; undefined if every target claims them and no source does. */
 export function unconfirmedMove({ nodes }: TopologySnapshot, moves: readonly Move[]): Text | undefined {

@@ -1,8 +1,8 @@
 import { formatCount, formatDuration } from '../../model/format';
 import { someNames } from '../../model/node-names';
+import type { Move } from '../../model/slots/move';
 import type { NodeSnapshot } from '../../model/snapshot';
 import { joinTexts, type Text, text } from '../../model/text';
-import type { Move } from './moves';
 
 /** `atomic`: the servers migrate whole slots themselves (Valkey 9, Redis 8.4). `keyByKey`: we move the keys. */
 export type MoveMethod = 'atomic' | 'keyByKey';

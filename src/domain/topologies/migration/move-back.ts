@@ -1,9 +1,10 @@
 import { Failure } from '../../model/failure';
 import { countSlots, slotsInBoth } from '../../model/slot-ranges';
+import type { Move } from '../../model/slots/move';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { membersOf, ownSlots, type Shard, topologyStructure } from '../../model/topology';
-import { type Move, movingObstacle } from './moves';
+import { movingObstacle } from './moves';
 
 /** The activity has a size limit, and a badly fragmented migration would crowd out its other entries. */
 const MAX_RANGES = 1000;

@@ -1,11 +1,5 @@
-import {
-  countSlots,
-  eachSlot,
-  formatSlots,
-  rangesOf,
-  SLOT_COUNT,
-  type SlotRange,
-} from '../../model/slot-ranges';
+import { countSlots, eachSlot, formatSlots, rangesOf, type SlotRange } from '../../model/slot-ranges';
+import type { Move } from '../../model/slots/move';
 import { openSlots, slotOwners } from '../../model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
@@ -103,16 +97,6 @@ export function sharesAfter(held: readonly MasterSlots[], moves: readonly Move[]
   });
 }
 
-/** Slots to be moved from one master to another. */
-export interface Move {
-  /** Snapshot id of the master that serves them now. */
-  readonly from: string;
-  /** Snapshot id of the master that will serve them. */
-  readonly to: string;
-  /** Sorted, without duplicates, adjacent ranges merged. */
-  readonly slots: readonly SlotRange[];
-}
-
 /**
  * Why moves are not possible in the current cluster; undefined if they are. Plans can be outdated, and those from the
  * dashboard must be checked.
@@ -138,22 +122,6 @@ export function movesProblem(snapshot: TopologySnapshot, moves: readonly Move[])
 
 const grownOld = ({ name }: MasterSlots): Text =>
   text('The slots of {0} have changed. Review the plan again.', name);
-
-const isSlot = (v: unknown): v is number => Number.isInteger(v) && Number(v) >= 0 && Number(v) < SLOT_COUNT;
-
-const isRange = (v: unknown): v is SlotRange =>
-  Array.isArray(v) && v.length === 2 && isSlot(v[0]) && isSlot(v[1]) && v[0] <= v[1];
-
-/** Whether an untrusted value has the form of moves. */
-export function areMoves(v: unknown): v is Move[] {
-  return Array.isArray(v) && v.length <= SLOT_COUNT && v.every(isMove);
-}
-
-function isMove(v: unknown): v is Move {
-  if (typeof v !== 'object' || v === null || !('from' in v && 'to' in v && 'slots' in v)) return false;
-  const { from, to, slots } = v;
-  return typeof from === 'string' && typeof to === 'string' && Array.isArray(slots) && slots.every(isRange);
-}
 
 /** Why no slots of a topology can be moved safely right now; undefined if they can. */
 export function movingObstacle(snapshot: TopologySnapshot): Text | undefined {

@@ -8,6 +8,7 @@ import {
   type SlotRange,
 } from '../../model/slot-ranges';
 import { keySlot } from '../../model/slots/key-slot';
+import type { Move } from '../../model/slots/move';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { findNodeByName } from '../../model/topology';
@@ -15,7 +16,6 @@ import {
   assignSlots,
   distributeSlots,
   type MasterSlots,
-  type Move,
   type MovePlan,
   movingObstacle,
   noMovePlan,

@@ -1,6 +1,7 @@
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
 import { majorityOf, quorumRemarks } from '../../model/sizes';
 import { countSlots, formatSlots, type SlotRange } from '../../model/slot-ranges';
+import type { Move } from '../../model/slots/move';
 import { openSlots } from '../../model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
@@ -17,7 +18,6 @@ import {
 import { vitalMachines } from '../create/placement';
 import { type FailoverStep, type NodeRef, nodeRef } from '../failover/failover-plan';
 import { failingOver, successorIn } from '../failover/plan-failover';
-import type { Move } from '../migration/moves';
 import { planMoves } from '../migration/plan-migration';
 import { lastCopyLoss } from './last-copy';
 

@@ -1,6 +1,9 @@
 /** What INFO says about the data of a master, before it stops and after it or a successor is back. */
 
+import type { NodeSnapshot } from '../../model/snapshot';
+import { observedRole } from '../../model/topology';
 import type { Position } from '../copies/copy';
+import { type PauseMethod, pauseMethodOf } from '../failover/failover-plan';
 
 type Info = ReadonlyMap<string, string>;
 
@@ -110,3 +113,10 @@ const byPresentKeys: Check = (before, after) => {
   if (wasReset || Number.isNaN(explained)) return undefined;
   return keys + explained >= lasting || `it has ${keys} keys, but had ${lasting} that do not expire`;
 };
+
+/** How long writes are held while a container stops, which may take 30 s. ms */
+export const STOPPED_MS = 40_000;
+
+/** How to hold writes on a server that is about to be stopped; undefined if it is not a master or cannot hold them. */
+export const pauseForStop = (node: NodeSnapshot): PauseMethod | undefined =>
+  observedRole(node) === 'master' ? pauseMethodOf(node) : undefined;

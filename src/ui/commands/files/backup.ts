@@ -3,6 +3,7 @@ import { createBackup, deleteBackups } from '../../../app/backup/backup';
 import type { Proposal } from '../../../app/proposals/proposal';
 import { proposeRestore, proposeRestoreAsNew } from '../../../app/proposals/restore';
 import { type BackupList, listBackups } from '../../../docker/volumes/volumes';
+import type { Backup } from '../../../domain/model/backup';
 import { topologyCapabilities } from '../../../domain/model/capabilities';
 import { Cancelled, Failure } from '../../../domain/model/failure';
 import { formatBytes, formatCount } from '../../../domain/model/format';
@@ -10,7 +11,6 @@ import { describeMembers } from '../../../domain/model/health/describe';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
 import { type Text, text } from '../../../domain/model/text';
 import {
-  type Backup,
   backupNameProblem,
   suggestedBackupName,
   totalBytes,

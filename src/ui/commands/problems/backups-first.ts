@@ -1,5 +1,5 @@
 import { engineOf, writeAfterBackups } from '../../../app/compose/keep-data';
-import type { ServerAtStake } from '../../../domain/compose/servers-at-stake';
+import type { ServerAtStake } from '../../../domain/compose/next-start';
 import type { Text } from '../../../domain/model/text';
 import type { CommandContext } from '../../command-context';
 import { t } from '../../localize';

@@ -1,7 +1,7 @@
 import { window } from 'vscode';
 import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../../app/exercise/exercise';
 import { EXERCISES } from '../../../domain/model/exercise/lessons';
-import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../../domain/model/exercise/progress';
+import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../../domain/model/exercise-steps';
 import { Cancelled, errorMessage, Failure } from '../../../domain/model/failure';
 import { serverImagesAmong } from '../../../domain/model/images/official-images';
 import type { Shape } from '../../../domain/model/spec';

@@ -5,7 +5,7 @@ import { reportOf } from '../../../app/findings/report-of';
 import { proposeRepair } from '../../../app/proposals/repair';
 import { planRepair, planRepairs, previewOf, type RepairRequest } from '../../../app/repair/plan-repairs';
 import type { RepairResult } from '../../../app/repair/repair';
-import { verifyDocument } from '../../../app/reports/operation-reports';
+import { verifyDocument } from '../../../app/reports/verify-report';
 import { verifyTopology } from '../../../app/verify/verify';
 import { adviceOf } from '../../../domain/diagnosis/repair/by-hand';
 import type {

@@ -5,7 +5,7 @@ import { htmlText } from '../../../app/reports/exercise-html';
 import { explainTopology, reportTopology } from '../../../app/reports/report';
 import { topologyCapabilities } from '../../../domain/model/capabilities';
 import { EXERCISES } from '../../../domain/model/exercise/lessons';
-import { STEPS } from '../../../domain/model/exercise/progress';
+import { STEPS } from '../../../domain/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../../domain/model/failure';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
 import { text } from '../../../domain/model/text';

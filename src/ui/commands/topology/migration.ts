@@ -2,6 +2,7 @@ import { finishMigration, undoMigration } from '../../../app/migration/migration
 import { proposeMoves, proposeReshard, type Resharded } from '../../../app/proposals/reshard';
 import { Failure } from '../../../domain/model/failure';
 import type { OperationContext } from '../../../domain/model/operation-context';
+import type { Move } from '../../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
 import { type Text, text } from '../../../domain/model/text';
 import { observedRole } from '../../../domain/model/topology';
@@ -12,7 +13,7 @@ import {
   migrationLine,
 } from '../../../domain/topologies/migration/migration-progress';
 import { planMoveBack, planRest } from '../../../domain/topologies/migration/move-back';
-import { type Move, movesProblem } from '../../../domain/topologies/migration/moves';
+import { movesProblem } from '../../../domain/topologies/migration/moves';
 import { awaitSlowNodes } from '../../../monitor/await-slow-nodes';
 import type { MoveForm } from '../../../protocol';
 import type { Command, CommandContext } from '../../command-context';

@@ -8,6 +8,7 @@ import { Cancelled, errorMessage, Failure } from '../../../domain/model/failure'
 import type { NodeSnapshot } from '../../../domain/model/snapshot';
 import { type Text, text } from '../../../domain/model/text';
 import { containerOf } from '../../../domain/model/topology';
+import { addressMonitorOf } from '../../../monitor/addresses/address-monitor';
 import type { Command, CommandContext } from '../../command-context';
 import { joinNames, t } from '../../localize';
 import { NodeTerminal, showTerminal } from '../../redis-cli-terminal';
@@ -65,7 +66,7 @@ export const showLogs: Command = async (from, args) => {
   const which = text('Select a node to show its logs');
   const [id] = args;
   if (
-    typeof id === 'string' ? from.sessions.byAddress(id) : from.sessions.addresses?.monitor.namespaces.length
+    typeof id === 'string' ? from.sessions.byAddress(id) : addressMonitorOf(from.sessions)?.namespaces.length
   )
     return from.followLogs((await pickShownNode(from, args, which)).node.id);
   const { context, chosen } = await pickNodes(from, args, which, 'logs');

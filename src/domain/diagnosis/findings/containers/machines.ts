@@ -1,4 +1,5 @@
 import { sentinelViews } from '../../../model/health/node-health';
+import { machinesOf } from '../../../model/machines';
 import { someNames } from '../../../model/node-names';
 import { advise, repairWith } from '../../../model/rules/remedy';
 import { idsOf, type Match, type Rule } from '../../../model/rules/rule';
@@ -8,7 +9,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
 import { ownSlots, topologyStructure, votingMasters } from '../../../model/topology';
 import { userAction } from '../../../model/user-actions';
-import { machinesOf, vitalMachines } from '../../../topologies/create/placement';
+import { vitalMachines } from '../../../topologies/create/placement';
 import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
 
 /** A machine of a Swarm that does not respond. */

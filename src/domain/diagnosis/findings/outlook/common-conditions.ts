@@ -1,11 +1,11 @@
 import { someNames } from '../../../model/node-names';
+import type { FailoverCondition } from '../../../model/rules/examination';
 import type { Finding } from '../../../model/rules/rule';
 import type { RuleId } from '../../../model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../../model/snapshot';
 import { type Text, text } from '../../../model/text';
 import { dataNodes, nodeAt, observedRole } from '../../../model/topology';
 import { mastersWithoutSurvivor } from '../replication/master-loss';
-import type { FailoverCondition } from './failover-outlook';
 import { demandingReplicas, possibleLinks } from './failover-readiness';
 
 // What the failover conditions of Sentinel and of Cluster share.

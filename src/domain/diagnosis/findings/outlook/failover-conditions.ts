@@ -1,6 +1,7 @@
 import { changedSecretOf } from '../../../model/answers/refusals';
-import { isBeingWired } from '../../../model/exercise/progress';
+import { isBeingWired } from '../../../model/exercise-steps';
 import { isBeingChecked } from '../../../model/health/node-health';
+import type { FailoverCondition } from '../../../model/rules/examination';
 import type { Finding } from '../../../model/rules/rule';
 import { SLOT_COUNT } from '../../../model/slot-ranges';
 import type { TopologySnapshot } from '../../../model/snapshot';
@@ -9,7 +10,6 @@ import { observedRole } from '../../../model/topology';
 import { membersIn } from '../cluster/cluster-views';
 import { CLUSTER_CONDITIONS } from './cluster-conditions';
 import type { Definition, Doubt } from './common-conditions';
-import type { FailoverCondition } from './failover-outlook';
 import { SENTINEL_CONDITIONS } from './sentinel-conditions';
 
 const DEFINITIONS: Readonly<Record<TopologySnapshot['shape'], readonly Definition[]>> = {

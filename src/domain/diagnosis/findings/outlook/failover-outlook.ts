@@ -1,27 +1,5 @@
+import type { FailoverCondition } from '../../../model/rules/examination';
 import { type Text, text } from '../../../model/text';
-
-/** One thing that an automatic failover needs, and whether the topology has it. */
-export interface FailoverCondition {
-  /** Part of the JSON results, so it never changes. */
-  readonly id:
-    | 'monitoring'
-    | 'quorum'
-    | 'votes'
-    | 'peers'
-    | 'candidate'
-    | 'commands'
-    | 'logins'
-    | 'names'
-    | 'writes';
-  readonly what: Text;
-  readonly outcome: 'confirmed' | 'violated' | 'notChecked';
-  /** Undefined if it is confirmed. */
-  readonly reason?: Text | undefined;
-  /** The ids of the warnings and errors that violate it. There are none if the user chose to do without it. */
-  readonly findings: readonly string[];
-  /** Set if it is violated in a way that does not rule out a failover, as by one sentinel of three. */
-  readonly isSurvivable?: true;
-}
 
 export const outcomeWords = ({ outcome }: FailoverCondition): Text =>
   ({ confirmed: text('confirmed'), violated: text('violated'), notChecked: text('not checked') })[outcome];

@@ -1,12 +1,11 @@
-import { currentStep } from '../../../model/exercise/progress';
+import { currentStep } from '../../../model/exercise-steps';
 import { nodeHealth } from '../../../model/health/node-health';
 import { topologyHealth } from '../../../model/health/topology-health';
 import { isOwnersChoice } from '../../../model/rules/owners-choice';
 import { currentFinding, type Finding } from '../../../model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../model/snapshot';
 import { type Text, text } from '../../../model/text';
-import { observedRole } from '../../../model/topology';
-import { onlyMaster } from '../../repair/repair-plan';
+import { observedRole, onlyMaster } from '../../../model/topology';
 import { ALL_RULES } from '../evaluate-rules';
 
 /** What a second examination found after a repair. */

@@ -19,14 +19,13 @@ import type { RuleId } from '../../../model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../model/snapshot';
 import { homeOf, isListed } from '../../../model/sources';
 import { type Text, text } from '../../../model/text';
-import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt } from '../../../model/topology';
+import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../model/topology';
 import { isOwnHost } from '../../links/ends';
 import type { Mismatch } from '../../links/link';
 import { LINK_INPUTS } from '../../links/link';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/cluster';
 import { isNeverCreated } from '../../repair/create-cluster';
-import { onlyMaster } from '../../repair/repair-plan';
 import { commandOn } from '../next-step';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 

@@ -1,5 +1,5 @@
 import { isAddress } from '../../../model/addresses/addresses';
-import { MASTER_NAME } from '../../../model/exercise/nodes';
+import { MASTER_NAME } from '../../../model/exercise-steps';
 import { namesOf } from '../../../model/node-names';
 import type { MonitoredEvidence } from '../../../model/observed/evidence';
 import { advise, repairWith } from '../../../model/rules/remedy';

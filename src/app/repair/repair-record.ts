@@ -1,0 +1,52 @@
+import { inspectContainer } from '../../docker/containers/containers';
+import type { Engine } from '../../docker/engine';
+import { putFiles, readPlainFile } from '../../docker/files/files';
+import { plannedSettings } from '../../domain/diagnosis/repair/planned-settings';
+import type { RepairPlan } from '../../domain/diagnosis/repair/repair-plan';
+import type { Log } from '../../domain/model/log';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import { hasContainer } from '../../domain/model/topology';
+import { orLogged } from '../../domain/model/util/or-logged';
+
+/**
+ * Lists the settings that repairs have changed, each after the run id of its server and the reason. It lies in the container's own layer,
+ * so that it is removed with the container, and has no values.
+ */
+const REPAIRS_FILE = '.topology-lab-repairs';
+
+export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
+  'server' in answer ? answer.server.runId : undefined;
+
+export async function recordedLines(engine: Engine, containerId: string): Promise<string[]> {
+  const file = await readPlainFile(engine, containerId, `/${REPAIRS_FILE}`);
+  return file?.content.toString('utf8').split('\n').filter(Boolean) ?? [];
+}
+
+/**
+ * Notes which settings a repair is about to change in the containers of a Compose project, for a later `repair --write`.
+ * Where that fails, as in a read-only container, that command reports the difference instead of patching it.
+ * @param reason `advice` if nothing was wrong, and the user has not asked for this repair by name
+ */
+export async function recordRepair(
+  engine: Engine,
+  { nodes }: TopologySnapshot,
+  plan: RepairPlan,
+  reason: 'repair' | 'advice',
+  log: Log,
+): Promise<void> {
+  const settings = plannedSettings(plan);
+  for (const node of nodes.filter(hasContainer)) {
+    const runId = runIdOf(node);
+    const added = settings
+      .filter(({ nodeId }) => nodeId === node.id)
+      .map(({ name }) => `${runId} ${reason} ${name}`);
+    if (runId === undefined || added.length === 0) continue;
+    await orLogged(log, `record of the repair of ${node.name}`, async () => {
+      const { Config } = await inspectContainer(engine, node.container.id);
+      if (!Config.Labels?.['com.docker.compose.project.config_files']) return;
+      const lines = new Set([...(await recordedLines(engine, node.container.id)), ...added]);
+      const file = { path: REPAIRS_FILE, content: `${[...lines].join('\n')}\n`, mode: 0o644, uid: 0, gid: 0 };
+      await putFiles(engine, node.container.id, '/', [file]);
+    });
+  }
+}

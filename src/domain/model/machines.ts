@@ -1,0 +1,15 @@
+import type { NodeSnapshot } from './snapshot';
+
+/** A machine of a Swarm, as its engine describes it. */
+export interface MachineFacts {
+  readonly name: string;
+  /** Its address in the Swarm. */
+  readonly address: string;
+  /** Of Docker, such as 27.3.1. */
+  readonly version: string;
+}
+
+/** The machines of a Swarm that some nodes are on. */
+export const machinesOf = (nodes: readonly Pick<NodeSnapshot, 'container'>[]): string[] => [
+  ...new Set(nodes.flatMap(({ container }) => container?.machine ?? [])),
+];

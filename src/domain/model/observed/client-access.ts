@@ -1,0 +1,54 @@
+import type { Text } from '../text';
+
+/**
+ * What a client meets at an address. `silent`: nothing replies. `refused`: the server turns it away. `other`: another server
+ * or program replies. `unverified`: a server replies, but does not say which it is.
+ */
+export type Arrival =
+  | { readonly outcome: 'reached' }
+  | { readonly outcome: 'silent' | 'refused' | 'other' | 'unverified'; readonly cause: string };
+
+/** What one node needs, so that clients outside its network can reach it. */
+export interface NodeCure {
+  readonly nodeId: string;
+  readonly name: string;
+  /** Ports that have to be published, as `docker run -p` takes them. */
+  readonly publish: readonly string[];
+  /** Lines for its configuration file. */
+  readonly settings: readonly string[];
+}
+
+export interface AccessCure {
+  readonly nodes: readonly NodeCure[];
+  /** How to make those changes, and what they cost. */
+  readonly notes: readonly Text[];
+  /** What works without a change to any server. */
+  readonly alternative: Text;
+  /** The addresses that clients are sent to, and those at which the same servers were found from here. */
+  readonly addressMap: Readonly<Record<string, string>>;
+}
+
+/** This machine, a container beside the servers, and another machine. */
+export const CLIENT_PLACES = ['host', 'container', 'remote'] as const;
+
+export type ClientPlace = (typeof CLIENT_PLACES)[number];
+
+/** Whether a client without an address map can use a topology from one place. */
+export interface Verdict {
+  readonly answer: 'yes' | 'no' | 'unknown';
+  /** Whether we have connected from there. If not, it is worked out from addresses, ports and settings. */
+  readonly isTried: boolean;
+  /** Why not, or the limits of a yes. */
+  readonly reason?: Text | undefined;
+  /** Where the client begins, for a yes without limits. */
+  readonly way?: Text | undefined;
+  /** Set for a no if nothing suggests that a client is meant to be there. */
+  readonly isIntended?: boolean | undefined;
+  readonly cure?: AccessCure | undefined;
+}
+
+/** It never affects the health. */
+export interface ClientAccess extends Readonly<Record<ClientPlace, Verdict>> {
+  /** The host name of this machine. */
+  readonly machine: string;
+}

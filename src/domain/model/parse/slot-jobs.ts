@@ -1,0 +1,53 @@
+import { fieldsOf } from './sentinel';
+
+/** State of an atomic migration run by the servers. */
+export type JobState =
+  | { readonly state: 'running' | 'done' | 'cancelled' }
+  | { readonly state: 'failed'; readonly why: string };
+
+/** An atomic migration as a server lists it. */
+export interface SlotJob {
+  readonly name: string;
+  /** Cluster node ids. */
+  readonly source: string;
+  readonly target: string;
+  readonly how: JobState;
+  /** Whether its source has let the target take over, and has not heard yet that it did. */
+  readonly isHandingOver: boolean;
+}
+
+/** Every state not listed here is a stage of a running job. Redis and Valkey spell "canceled" differently. */
+export function stateOf(state: string | undefined, message: string | undefined): JobState {
+  switch (state) {
+    case 'success':
+    case 'completed':
+      return { state: 'done' };
+    case 'canceled':
+    case 'cancelled':
+      return { state: 'cancelled' };
+    case 'failed':
+      return { state: 'failed', why: message || 'failed' };
+    default:
+      return { state: 'running' };
+  }
+}
+
+export const records = (reply: unknown) =>
+  Array.isArray(reply) ? reply.flatMap((entry) => fieldsOf(entry) ?? []) : [];
+
+/**
+ * Parses Valkey's CLUSTER GETSLOTMIGRATIONS (valkey.io/commands/cluster-getslotmigrations). A job has the same name on
+ * both sides.
+ * @param side whether to list the slots the node gives away or those it receives
+ */
+export function slotJobs(reply: unknown, side: 'EXPORT' | 'IMPORT'): SlotJob[] {
+  return records(reply)
+    .filter((job) => job.get('operation') === side)
+    .map((job) => ({
+      name: job.get('name') ?? '',
+      source: job.get('source_node') ?? '',
+      target: job.get('target_node') ?? '',
+      how: stateOf(job.get('state'), job.get('message')),
+      isHandingOver: job.get('state') === 'failover-granted',
+    }));
+}

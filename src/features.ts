@@ -1,0 +1,70 @@
+// The one place at which the core and the earlier folders are handed what they need of later ones.
+import type { Application, ClosableApplication, Features } from './app/application';
+import { undoInterruptedDrills } from './app/drill/interrupted-drills';
+import { TopologyLocks } from './app/locks/topology-locks';
+import { advance } from './domain/model/exercise/progress';
+import { Diagnostics } from './monitor/diagnostics';
+import { Discovery } from './monitor/discovery/discovery';
+import { EngineMonitor, type EngineMonitorOptions, type MonitorFeatures } from './monitor/engine-monitor';
+import type { SessionFeatures } from './monitor/engine-sessions';
+import { EngineSession, EngineSessions } from './monitor/engine-sessions';
+import { ExerciseVolumes } from './monitor/exercise-volumes';
+import { Migrations } from './operations/migration/running-migrations';
+
+const programs = () => import('./app/programs/programs');
+
+export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
+  createDiscoverer: (options) => new Discovery(options),
+  createDiagnoser: (source, isMoving) => new Diagnostics(source, isMoving),
+  advanceExercise: advance,
+  keepExercises: (monitor, diagnostics) => new ExerciseVolumes(monitor, diagnostics),
+  undoInterruptedDrills,
+  // Few commands need the rest, so it is loaded on demand.
+  observePrograms: async (...args) => (await programs()).observingPrograms(...args),
+  programNames: async (...args) => (await programs()).programNames(...args),
+  recordAction: async (...args) => (await import('./app/exercise/record-action')).recordingAction(...args),
+  nextStartOf: async (...args) => (await import('./app/compose/next-start')).nextStartOf(...args),
+};
+
+export const createMonitor = (options: EngineMonitorOptions): EngineMonitor =>
+  new EngineMonitor(options, FEATURES);
+
+/**
+ * An application without an editor, on a single engine.
+ * @param place how other windows and processes refer to this one
+ */
+export function applicationOn(
+  monitor: EngineMonitor,
+  place: string,
+  version: string,
+  notify: Application['notify'] = () => {},
+): ClosableApplication {
+  const migrations = new Migrations();
+  const locks = new TopologyLocks(() => place);
+  const isMoving = (id: string) => migrations.of(id) !== undefined;
+  const session = new EngineSession(
+    { asked: undefined, monitor, intervalMs: () => 1000, isMoving },
+    FEATURES,
+  );
+  const sessions = new EngineSessions(() => session);
+  const { timeline, diagnostics } = session;
+  const app: ClosableApplication = {
+    monitor,
+    sessions,
+    features: FEATURES,
+    log: monitor.log,
+    timeline,
+    migrations,
+    diagnostics,
+    locks,
+    version,
+    at: () => app,
+    notify,
+    blockBudgetMs: () => 20,
+    async close() {
+      await Promise.all([locks.release(), session.flush()]);
+      sessions.dispose();
+    },
+  };
+  return app;
+}

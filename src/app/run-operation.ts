@@ -128,7 +128,7 @@ export async function runOperation<O extends OperationContext, T>(
     return told(own).finally(() => work?.release());
   };
   if (!exclusive) return unlocked(operation);
-  const hold = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
+  const lock = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
     locks.hold(
       monitor,
       topology,
@@ -141,15 +141,15 @@ export async function runOperation<O extends OperationContext, T>(
       exclusive === true ? announcement : undefined,
     );
   // An operation on several topologies has to lock the outer ones too.
-  const holdAll = <R>(locked: (own: O) => Promise<R>): Promise<R> =>
+  const lockAll = <R>(locked: (own: O) => Promise<R>): Promise<R> =>
     operation.withLock
-      ? operation.withLock((outer) => hold({ ...operation, ...outer, withLock: undefined }, locked))
-      : hold(operation, locked);
-  if (exclusive === true) return holdAll(told);
+      ? operation.withLock((outer) => lock({ ...operation, ...outer, withLock: undefined }, locked))
+      : lock(operation, locked);
+  if (exclusive === true) return lockAll(told);
   const withLock: OperationContext['withLock'] = async (locked) => {
     for (const end = Date.now() + IN_TURN_MS; ; await rest(200, operation.signal))
       try {
-        return await holdAll(locked);
+        return await lockAll(locked);
       } catch (error) {
         // Scripts start several nodes side by side, so operations of the same kind take turns.
         if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || Date.now() > end)

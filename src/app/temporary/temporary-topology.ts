@@ -109,13 +109,13 @@ export async function createTemporary(
   await assertFreePorts(app, spec, ports);
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
-  const { topology } = await hold(app, { topology: id, image: spec.image }, cleaned, operation, () =>
+  const { topology } = await withRunLease(app, { topology: id, image: spec.image }, cleaned, operation, () =>
     createSomewhere(app, spec, { ports, avoided, freesFirstPort }, operation, { id, secrets, loadData }),
   );
   return topology;
 }
 
-interface Held<T> {
+interface Leased<T> {
   readonly topology: LeasedTopology;
   readonly prepared: T;
 }
@@ -130,7 +130,7 @@ export const adoptTemporary = <T>(
   offer: ReuseOffer,
   operation: OperationContext,
   prepare: () => Promise<T>,
-): Promise<Held<T>> => hold(app, offer, cleanUp(app), operation, prepare);
+): Promise<Leased<T>> => withRunLease(app, offer, cleanUp(app), operation, prepare);
 
 /** Removes the topologies of killed processes, and unused ones whose time is up. */
 const cleanUp = (app: Application): Promise<unknown> =>
@@ -172,13 +172,13 @@ async function leaseAndPrepare<T>(
   }
 }
 
-async function hold<T>(
+async function withRunLease<T>(
   app: Application,
   wanted: Wanted,
   cleaned: Promise<unknown>,
   operation: OperationContext,
   prepare: () => Promise<T>,
-): Promise<Held<T>> {
+): Promise<Leased<T>> {
   const id = wanted.topology;
   const engine = await app.monitor.connect();
   const { lease, preparing } = await leaseAndPrepare(engine, wanted, operation.signal, prepare);

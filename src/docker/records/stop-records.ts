@@ -12,18 +12,18 @@ import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volu
 const volumeOf = ({ node }: StopRecord): string =>
   `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
 
-/** Replaces the earlier note about that node. @throws Failure */
+/** Replaces the earlier record about that node. @throws Failure */
 export async function writeStopRecord(
   engine: Engine,
   { id: topology, name, file, origin }: TopologySnapshot,
-  note: StopRecord,
+  record: StopRecord,
 ): Promise<void> {
-  await removeVolume(engine, volumeOf(note));
+  await removeVolume(engine, volumeOf(record));
   const labels = {
     ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.takeDown]: JSON.stringify({ kind: 'position', ...note }),
+    [LABEL.takeDown]: JSON.stringify({ kind: 'position', ...record }),
   };
-  await createVolume(engine, { name: volumeOf(note), labels });
+  await createVolume(engine, { name: volumeOf(record), labels });
 }
 
 /** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
@@ -33,22 +33,22 @@ export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
 }
 
 /**
- * Removes the notes about these nodes of discovered topologies, and about the user's containers that are gone. Those about our
+ * Removes the records about these nodes of discovered topologies, and about the user's containers that are gone. Those about our
  * own nodes go with their topology.
  * @throws Failure
  */
 export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnapshot[]): Promise<void> {
-  const notes = (await listTakeDownVolumes(engine))
+  const records = (await listTakeDownVolumes(engine))
     .filter(({ labels }) => labels[LABEL.topology] === undefined)
     .map(({ labels }) => parseJson(labels[LABEL.takeDown]))
     .filter(isStopRecord);
-  const rows = notes.length > 0 ? await listAllContainers(engine) : [];
-  for (const note of notes)
+  const rows = records.length > 0 ? await listAllContainers(engine) : [];
+  for (const record of records)
     if (
-      nodes.some(({ id, container }) => id === note.node || container?.id === note.container) ||
-      !rows.some(({ facts }) => facts.id === note.container)
+      nodes.some(({ id, container }) => id === record.node || container?.id === record.container) ||
+      !rows.some(({ facts }) => facts.id === record.container)
     )
-      await removeVolume(engine, volumeOf(note));
+      await removeVolume(engine, volumeOf(record));
 }
 
 const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>

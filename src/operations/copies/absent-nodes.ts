@@ -9,7 +9,7 @@ import { isPaused } from '../../domain/model/topology';
 import type { Member } from '../../domain/topologies/newest-copy/shard';
 import type { Info } from '../nodes/node-state';
 
-/** What we noted when we paused a node. Undefined if somebody else paused it, or it has run since. @throws Failure */
+/** What we recorded when we paused a node. Undefined if somebody else paused it, or it has run since. @throws Failure */
 export async function freezeOf(engine: Engine, node: NodeSnapshot): Promise<Freeze | undefined> {
   if (!isPaused(node)) return undefined;
   const record = (await readAbsences(engine))

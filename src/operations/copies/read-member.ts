@@ -130,7 +130,7 @@ function logsNotices({ directives }: Startup): boolean {
 /** What we know of a stopped node from elsewhere. */
 interface Recorded {
   readonly records: readonly TakeDownRecord[];
-  readonly note: StopRecord | undefined;
+  readonly stopRecord: StopRecord | undefined;
   /** Whether its files are known to lack writes. */
   readonly isUnsaved: boolean;
   /** The sentinels or the cluster take it for the master. */
@@ -143,18 +143,18 @@ export async function stoppedMember(
   topology: TopologySnapshot,
   node: NodeSnapshot,
   { startup, files, listed, history, isLocated }: Examined,
-  { records, note, isUnsaved, isNamed }: Recorded,
+  { records, stopRecord, isUnsaved, isNamed }: Recorded,
 ): Promise<Member> {
   const container = containerOf(node);
   const { State } = await inspectContainer(await monitor.connect(), container.id);
   // A container that was created again has left its volume as it was.
   const isNew = State.Status === 'created';
   const now = { startedAt: State.StartedAt, files: listed };
-  const noted = note && markOf(note);
-  const lastStop = noted && isSameStop(noted, now, isNew) ? note : undefined;
-  // A record from just before a stop has no files yet, but the note of that stop does.
+  const recorded = stopRecord && markOf(stopRecord);
+  const lastStop = recorded && isSameStop(recorded, now, isNew) ? stopRecord : undefined;
+  // A record from just before a stop has no files yet, but the record of that stop does.
   const isCurrent = (mark: StopMark): boolean =>
-    isSameStop(!mark.files && mark.startedAt === noted?.startedAt ? noted : mark, now, isNew);
+    isSameStop(!mark.files && mark.startedAt === recorded?.startedAt ? recorded : mark, now, isNew);
   const own = records
     .filter((one) => one.node === node.id || (one.kind === 'consent' && one.container === container.id))
     .filter((one) => one.kind !== 'hold' && isCurrent(one));
@@ -172,10 +172,10 @@ export async function stoppedMember(
   const wasMaster =
     history?.isMaster ?? lastStop?.wasMaster ?? (stop !== undefined || isNamed || follows === undefined);
 
-  const areFilesReplaced = note?.startedAt === State.StartedAt && !lastStop;
+  const areFilesReplaced = stopRecord?.startedAt === State.StartedAt && !lastStop;
   const read = stoppedCopy(
     { kind, at: exitedAt, wasMaster, wasEmptied: lastStop?.wasEmptied, areFilesReplaced },
-    { files, history, note },
+    { files, history, stopRecord },
   );
   const content = !files && isLocated ? 'blank' : read.content;
   const copy: Copy = {

@@ -15,7 +15,7 @@ import type { Info } from '../nodes/node-state';
 import { findDataFiles } from './data-files';
 
 /**
- * Stops or kills a node by calling `end`, and notes where its data lies in its replication stream. A note that cannot be
+ * Stops or kills a node by calling `end`, and records where its data lies in its replication stream. A record that cannot be
  * taken only costs a later start a comparison or a backup, so the node is stopped all the same.
  * @throws what `end` throws
  */
@@ -25,18 +25,18 @@ export async function withStopRecord(
   how: 'stop' | 'kill',
   end: () => Promise<void>,
 ): Promise<void> {
-  const unnoted = (error: unknown): undefined => {
+  const warnUnrecorded = (error: unknown): undefined => {
     if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
-    monitor.log.warn(`the position of ${node.name} was not noted: ${errorMessage(error)}`);
+    monitor.log.warn(`the position of ${node.name} was not recorded: ${errorMessage(error)}`);
   };
   const isOfUse =
     node.answer.kind === 'data' &&
     node.container?.state === 'running' &&
     dataNodes(topology).length > 1 &&
     serversBeside(node, topology.nodes).length === 0;
-  const info = isOfUse ? await lastReply(monitor, node, how).catch(unnoted) : undefined;
+  const info = isOfUse ? await lastReply(monitor, node, how).catch(warnUnrecorded) : undefined;
   await end();
-  if (info) await note(monitor, topology, node, info, how === 'kill').catch(unnoted);
+  if (info) await recordStop(monitor, topology, node, info, how === 'kill').catch(warnUnrecorded);
 }
 
 async function lastReply(
@@ -54,7 +54,7 @@ async function lastReply(
   return parseInfo(String(reply));
 }
 
-async function note(
+async function recordStop(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
@@ -66,13 +66,13 @@ async function note(
   const found = await findDataFiles(engine, container, await readStartup(engine, container));
   const parts = info.get('aof_enabled') === '1' ? (found?.parts ?? []) : [];
   const earlier = recordAbout(await readStopRecords(engine), node.id, container);
-  const noted = recordOfStop({ info, parts, isKilled, earlier });
+  const recorded = recordOfStop({ info, parts, isKilled, earlier });
   const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
   await writeStopRecord(engine, topology, {
     node: node.id,
     container,
     startedAt,
     files: listFiles(found),
-    ...noted,
+    ...recorded,
   });
 }

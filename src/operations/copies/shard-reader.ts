@@ -87,7 +87,7 @@ export class ShardReader {
   readonly #keepsData = new Map<string, Promise<boolean>>();
   readonly #contents: ContentReader;
   #records: Promise<TakeDownRecord[]> | undefined;
-  #notes: Promise<StopRecord[]> | undefined;
+  #stopRecords: Promise<StopRecord[]> | undefined;
 
   constructor(
     private readonly monitor: NodeControl,
@@ -346,18 +346,18 @@ export class ShardReader {
     }
     const shown = text('Reading the data of {0}', node.name);
     const examined = await reportingWait(this.operation.step, shown, () => this.#examine(node));
-    this.#notes ??= monitor.connect().then(readStopRecords);
-    const note = recordAbout(await this.#notes, node.id, containerOf(node).id);
+    this.#stopRecords ??= monitor.connect().then(readStopRecords);
+    const stopRecord = recordAbout(await this.#stopRecords, node.id, containerOf(node).id);
     const absent = this.#absent.get(node.id);
     const info = absent ?? this.#infos.get(node.id);
     const recorded = {
       records: info ? [] : await this.#readRecords(),
-      note,
+      stopRecord,
       isUnsaved: unsaved.includes(node.id),
       isNamed: node.id === this.shard.named,
     };
     const read = info
-      ? { copy: runningCopy(info, { ...examined, note }) }
+      ? { copy: runningCopy(info, { ...examined, stopRecord }) }
       : await stoppedMember(monitor, topology, node, examined, recorded);
     const farewell = examined.history?.farewell;
     const infoAt = (address: string) => this.#infos.get(idOfAddress(topology, address));

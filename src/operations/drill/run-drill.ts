@@ -110,7 +110,7 @@ export async function drill(
   const running = forgets ? await settingsOf(monitor, node) : undefined;
   const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
   const record = await recordOf(monitor, node, plan, clients.keys, running);
-  const held = await holdRecord(engine, topologyId, containerOf(node).image, record);
+  const held = await leaseRecord(engine, topologyId, containerOf(node).image, record);
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
   const watcher = `drill:${topologyId}`;
   monitor.attention(watcher, topologyId);
@@ -324,7 +324,7 @@ function howTheyAre({ waitingMs }: DrillClients): Text {
  * Stores the record on the engine. If this window crashes, another one finds it there and undoes the drill.
  * @throws Failure
  */
-const holdRecord = (
+const leaseRecord = (
   engine: Engine,
   topologyId: string,
   image: string,

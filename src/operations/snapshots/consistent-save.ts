@@ -48,7 +48,7 @@ export async function saveConsistently(
     await Promise.all(masters.map((master) => idle(master, signal)));
     throwIfCancelled(signal);
     const since = performance.now();
-    const outcome = await holdAll(masters, log, () => Promise.all(masters.map(begin)));
+    const outcome = await whileWritesPause(masters, log, () => Promise.all(masters.map(begin)));
     const heldMs = performance.now() - since;
     const begun = outcome.filter((one): one is Begun => !(one instanceof ServerError));
     if (begun.length === masters.length) return { begun, heldMs };
@@ -66,7 +66,11 @@ export async function saveConsistently(
 }
 
 /** Pauses writes on all masters while `act` runs, and always resumes them. */
-async function holdAll<T>(masters: readonly SavingMaster[], log: Log, act: () => Promise<T>): Promise<T> {
+async function whileWritesPause<T>(
+  masters: readonly SavingMaster[],
+  log: Log,
+  act: () => Promise<T>,
+): Promise<T> {
   const asked = await Promise.allSettled(
     masters.filter(({ isReplica }) => !isReplica).map((master) => pauseWrites(master, 'pause', log)),
   );

@@ -46,7 +46,7 @@ export class ClientGate {
     private readonly nodes: readonly NodeSnapshot[],
   ) {}
 
-  /** Reads what we noted when we paused nodes, and ends what an interrupted start has left. @throws Failure */
+  /** Reads what we recorded when we paused nodes, and ends what an interrupted start has left. @throws Failure */
   async prepare(): Promise<void> {
     const engine = await this.monitor.connect();
     const stopped = this.topology.origin === 'discovered' ? this.nodes.filter((node) => !isUp(node)) : [];
@@ -73,7 +73,7 @@ export class ClientGate {
     if ((await isBuiltIn(engine)) && serversBeside(node, topology.nodes).length === 0)
       return putFiles(engine, containerOf(node).id, '/etc', [READ_ONLY_AT_NEXT_START]);
     if (!startsWithoutNetwork(await startupOf(monitor, node))) return;
-    // Noted first, so that a failure halfway is undone too.
+    // Recorded first, so that a failure halfway is undone too.
     this.#isolated.add(node.id);
     if (!(await isolate(engine, { node, topology }))) this.#isolated.delete(node.id);
   }

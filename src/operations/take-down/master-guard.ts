@@ -268,13 +268,13 @@ export class MasterGuard {
     for (const one of givenUp) await recordConsent(monitor, topology, one);
     const isUnsaved = failsToAppend(info);
     const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
-    const isWanted =
+    const canKeepWrites =
       this.#successors().length > 0 || (this.#keepsData && (this.policy.comesBack || !operation.acceptLoss));
     const hasWrites =
       keysIn(info) > 0 || mayHaveMoreThanKeys(info) || info.get('rdb_changes_since_last_save') !== '0';
-    const isGuarded = failsOverByItself(topology) && isWanted && hasWrites;
+    const failoverCouldLoseWrites = failsOverByItself(topology) && canKeepWrites && hasWrites;
     // The files of a stopped replica show what it has, but not that slots are open.
-    const lagging = isGuarded
+    const lagging = failoverCouldLoseWrites
       ? this.#replicas.filter((one) => !complete.includes(one) && (isUp(one) || !this.#knowsSlots(one)))
       : [];
     if (lagging.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;

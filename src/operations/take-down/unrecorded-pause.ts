@@ -84,7 +84,7 @@ async function refuseOverwrite(
   const info = await readFullInfo(monitor, master).catch((error: unknown) => {
     throw explained(text('{0} could not be checked', master.name), error);
   });
-  const copy = runningCopy(info, { ...(await examine(monitor, topology, master)), note: undefined });
+  const copy = runningCopy(info, { ...(await examine(monitor, topology, master)), stopRecord: undefined });
   const links = [...copy.links, ...(examined.history?.links ?? [])];
   const hasAllWrites = examined.history?.endsAt.some((end) => hasReached(copy, end, links));
   if (hasAllWrites || (info.get('aof_enabled') === '1' && copy.content === 'data')) return;

@@ -1,4 +1,4 @@
-/** Describes a copy by all that can be read: INFO, its files, its log, and our note of its last stop. Times are in ms since 1970. */
+/** Describes a copy by all that can be read: INFO, its files, its log, and our record of its last stop. Times are in ms since 1970. */
 
 import { hasCopiedNobody } from '../../model/parse/info';
 import {
@@ -42,24 +42,24 @@ export const listFiles = (files: DataFiles | undefined): readonly FilePart[] =>
 export interface Evidence {
   readonly files: DataFiles | undefined;
   readonly history: DataHistory | undefined;
-  readonly note: StopRecord | undefined;
+  readonly stopRecord: StopRecord | undefined;
 }
 
-const linksIn = ({ history, note }: Evidence): Implication[] => [
+const linksIn = ({ history, stopRecord }: Evidence): Implication[] => [
   ...(history?.links ?? []),
-  ...(note?.links ?? []),
+  ...(stopRecord?.links ?? []),
 ];
 
 /** @param info its reply to INFO ALL, from before its files were read */
 export function runningCopy(info: Info, evidence: Evidence): Copy {
-  const { files, history, note } = evidence;
+  const { files, history, stopRecord } = evidence;
   const isAppendOnly = files?.kind === 'aof' && appendsNow(info);
   const isWritten = isAppendOnly && info.get('aof_buffer_length') === '0';
-  const noted = isAppendOnly ? boundsByRecord(note, files.parts) : NO_BOUNDS;
+  const recorded = isAppendOnly ? boundsByRecord(stopRecord, files.parts) : NO_BOUNDS;
   const logged = history && hasCopiedNobody(info) ? history.loaded : NO_BOUNDS;
   const copy = withLoaded(copyInMemory(info), info, {
-    reaches: [...noted.reaches, ...logged.reaches],
-    endsAt: [...(isWritten ? noted.endsAt : []), ...(hasRunNoWrite(info) ? logged.endsAt : [])],
+    reaches: [...recorded.reaches, ...logged.reaches],
+    endsAt: [...(isWritten ? recorded.endsAt : []), ...(hasRunNoWrite(info) ? logged.endsAt : [])],
   });
   const isAsLoaded = hasCopiedNobody(info) && isUnchanged(info);
   const writtenAt = isWritten || isAsLoaded ? files?.changedAt : Number.POSITIVE_INFINITY;
@@ -77,7 +77,7 @@ export interface Exit {
   readonly at: number;
   readonly wasMaster: boolean;
   readonly wasEmptied: boolean | undefined;
-  /** Its files differ from those that we noted when it exited. */
+  /** Its files differ from those that we recorded when it exited. */
   readonly areFilesReplaced?: boolean;
 }
 
@@ -97,17 +97,17 @@ function fitsLog({ at, areFilesReplaced }: Exit, files: DataFiles | undefined, {
 /** Without files, its content is unknown. */
 export function stoppedCopy(exit: Exit, evidence: Evidence): Copy {
   const { kind, at, wasMaster, wasEmptied } = exit;
-  const { files, history, note } = evidence;
+  const { files, history, stopRecord } = evidence;
   const inSnapshot = files?.position ? [files.position] : [];
-  const noted = boundsByRecord(note, files?.parts ?? []);
+  const recorded = boundsByRecord(stopRecord, files?.parts ?? []);
   const logged = history && kind !== 'stale' && fitsLog(exit, files, history) ? history : NO_BOUNDS;
   const isBlankSnapshot = files?.kind === 'rdb' && files.content === 'blank';
   const linkedUntil = wasMaster ? undefined : history?.linkedUntil && Math.min(history.linkedUntil, at);
   return {
     kind,
     content: wasEmptied && kind === 'whole' && isBlankSnapshot ? 'empty' : (files?.content ?? 'unknown'),
-    reaches: [...inSnapshot, ...noted.reaches, ...(kind === 'whole' ? logged.reaches : [])],
-    endsAt: [...inSnapshot, ...noted.endsAt, ...logged.endsAt],
+    reaches: [...inSnapshot, ...recorded.reaches, ...(kind === 'whole' ? logged.reaches : [])],
+    endsAt: [...inSnapshot, ...recorded.endsAt, ...logged.endsAt],
     savedAt: files?.position,
     links: linksIn(evidence),
     hints: hintsOf(files?.changedAt, linkedUntil, evidence),

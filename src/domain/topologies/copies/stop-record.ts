@@ -1,5 +1,5 @@
 /**
- * An append-only file has no replication id, and a server forgets its former ids when it exits. So we note both when we stop
+ * An append-only file has no replication id, and a server forgets its former ids when it exits. So we record both when we stop
  * or kill a node. docker/records/stop-records.ts stores that.
  */
 
@@ -29,7 +29,7 @@ export interface StopRecord extends Bounds, StopMark {
   readonly wasMaster: boolean;
   /** It had no keys, which may have been deleted. Its snapshot looks like that of a server that never had any. */
   readonly wasEmptied: boolean;
-  /** How many it had in memory. Not noted by 1.7.0. */
+  /** How many it had in memory. Not recorded by 1.7.0. */
   readonly keys?: number | undefined;
   readonly links: readonly Implication[];
   /** The append-only file that the bounds describe. Empty if there is none. */
@@ -47,14 +47,14 @@ const isSamePart = (a: FilePart | undefined, b: FilePart | undefined): boolean =
 const areSameFiles = (a: readonly FilePart[], b: readonly FilePart[]): boolean =>
   a.length === b.length && a.every((part, i) => isSamePart(part, b[i]));
 
-/** The latest note about a node. The id of a discovered one can change while it is stopped, so its container counts too. */
+/** The latest record about a node. The id of a discovered one can change while it is stopped, so its container counts too. */
 export const recordAbout = (
-  notes: readonly StopRecord[],
+  records: readonly StopRecord[],
   node: string,
   container: string,
 ): StopRecord | undefined =>
-  notes
-    .filter((note) => note.node === node || note.container === container)
+  records
+    .filter((record) => record.node === node || record.container === container)
     .sort((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))[0];
 
 export const markOf = ({ startedAt, files, parts }: StopRecord): StopMark => ({
@@ -63,7 +63,7 @@ export const markOf = ({ startedAt, files, parts }: StopRecord): StopMark => ({
 });
 
 /**
- * Whether a stopped node has neither run nor had its files changed since something was noted or accepted.
+ * Whether a stopped node has neither run nor had its files changed since something was recorded or accepted.
  * @param isNew its container was created again, so that only the files in its volume can tell
  */
 export function isSameStop(then: StopMark, now: StopMark, isNew: boolean): boolean {
@@ -74,17 +74,17 @@ export function isSameStop(then: StopMark, now: StopMark, isNew: boolean): boole
 }
 
 /**
- * What a note still proves of an append-only file. A server changes its data only by appending to that file. Before it can
+ * What a record still proves of an append-only file. A server changes its data only by appending to that file. Before it can
  * load other data, as in a full synchronization, it has to write a new base part (aof.c, `startAppendOnly`).
  */
-export function boundsByRecord(note: StopRecord | undefined, parts: readonly FilePart[]): Bounds {
-  if (!note) return NO_BOUNDS;
-  if (parts.length > 0 && areSameFiles(note.parts, parts)) return note;
+export function boundsByRecord(record: StopRecord | undefined, parts: readonly FilePart[]): Bounds {
+  if (!record) return NO_BOUNDS;
+  if (parts.length > 0 && areSameFiles(record.parts, parts)) return record;
   const hasGrown =
-    note.parts.length > 1 &&
-    isSamePart(note.parts[0], parts[0]) &&
-    note.parts.every(({ path, bytes }, i) => path === parts[i]?.path && bytes <= parts[i].bytes);
-  return hasGrown ? { reaches: note.reaches, endsAt: [] } : NO_BOUNDS;
+    record.parts.length > 1 &&
+    isSamePart(record.parts[0], parts[0]) &&
+    record.parts.every(({ path, bytes }, i) => path === parts[i]?.path && bytes <= parts[i].bytes);
+  return hasGrown ? { reaches: record.reaches, endsAt: [] } : NO_BOUNDS;
 }
 
 export interface Stopped {

@@ -50,13 +50,13 @@ const silentLibraries = {
 const withoutForms = {
   name: 'without-forms',
   setup(b) {
-    b.onResolve({ filter: /\/validation\/ajv-provider\.js$/ }, ({ path }) => ({
+    b.onResolve({ filter: /^@modelcontextprotocol\/server\/_shims$/ }, ({ path }) => ({
       path,
       namespace: 'no-forms',
     }));
     b.onLoad({ filter: /.*/, namespace: 'no-forms' }, () => ({
-      contents:
-        'export class AjvJsonSchemaValidator { getValidator() { throw new Error("Ajv is not bundled"); } }',
+      contents: `export { default as process } from 'node:process';
+        export class DefaultJsonSchemaValidator { getValidator() { throw new Error('Ajv is not bundled'); } }`,
     }));
   },
 };

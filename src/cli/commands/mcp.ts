@@ -1,14 +1,12 @@
 import { once } from 'node:events';
-import { Server } from '@modelcontextprotocol/sdk/server/index.js';
-import { StdioServerTransport } from '@modelcontextprotocol/sdk/server/stdio.js';
 import {
-  CallToolRequestSchema,
   type CallToolResult,
-  ErrorCode,
-  ListToolsRequestSchema,
-  McpError,
+  ProtocolError,
+  ProtocolErrorCode,
+  Server,
   type Tool,
-} from '@modelcontextprotocol/sdk/types.js';
+} from '@modelcontextprotocol/server';
+import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { Command } from 'commander';
 import { contributes } from '../../../package.json';
 import type { Application } from '../../app/application';
@@ -40,11 +38,11 @@ export function addCommands(program: Command): void {
 
 const isToolName = (name: string): name is ToolName => Object.hasOwn(TOOLS, name);
 
-/** @throws McpError, which the protocol prescribes for an unknown tool */
+/** @throws ProtocolError, which the protocol prescribes for an unknown tool */
 function toolName(fullName: string): ToolName {
   const name = fullName.replace(/^redisTopology_/, '');
   if (isToolName(name)) return name;
-  throw new McpError(ErrorCode.InvalidParams, `Unknown tool: ${abridged(fullName)}`);
+  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridged(fullName)}`);
 }
 
 /** Whether the user has seen and agreed to the plan. There is no dialog here that could ask. */
@@ -78,37 +76,37 @@ const listTools = (): Tool[] =>
 
 /** Serves the tools until the client leaves or the signal is aborted. Calls are then canceled, and clean up first. */
 async function serveTools(app: Application, signal: AbortSignal): Promise<void> {
+  const running = new Set<Promise<CallToolResult>>();
+  // An abort, or a broken input, ends the server just as the end of the input does.
+  const left = once(process.stdin, 'end', { signal }).catch(() => {});
+  // It speaks the version of the protocol that the client opens with.
+  const connection = serveStdio(() => toolServer(app, running));
+  await left;
+  await connection.close();
+  await Promise.all(running);
+}
+
+/** @param running holds each call until it has ended */
+function toolServer(app: Application, running: Set<Promise<CallToolResult>>): Server {
   const server = new Server(
     { name: 'redis-topology-lab', version: app.version },
     { capabilities: { tools: {} } },
   );
-  const running = new Set<Promise<CallToolResult>>();
-  server.setRequestHandler(ListToolsRequestSchema, () => ({ tools: listTools() }));
-  server.setRequestHandler(
-    CallToolRequestSchema,
-    async ({ params }, { signal: cancelled, sendNotification }) => {
-      const token = params._meta?.progressToken;
-      let progress = 0;
-      const step: OperationContext['step'] = (what) => {
-        if (token === undefined) return;
-        const told = { progressToken: token, progress: ++progress, message: say(what) };
-        // The client may have left; the operation goes on all the same.
-        sendNotification({ method: 'notifications/progress', params: told }).catch(() => {});
-      };
-      const call = callTool(app, TOOLS[toolName(params.name)], params.arguments ?? {}, {
-        signal: cancelled,
-        step,
-      });
-      running.add(call);
-      return call.finally(() => running.delete(call));
-    },
-  );
-  // An abort, or a broken input, ends the server just as the end of the input does.
-  const left = once(process.stdin, 'end', { signal }).catch(() => {});
-  await server.connect(new StdioServerTransport());
-  await left;
-  await server.close();
-  await Promise.all(running);
+  server.setRequestHandler('tools/list', () => ({ tools: listTools() }));
+  server.setRequestHandler('tools/call', async ({ params }, { mcpReq: { signal, notify, _meta } }) => {
+    const token = _meta?.progressToken;
+    let progress = 0;
+    const step: OperationContext['step'] = (what) => {
+      if (token === undefined) return;
+      const told = { progressToken: token, progress: ++progress, message: say(what) };
+      // The client may have left; the operation goes on all the same.
+      notify({ method: 'notifications/progress', params: told }).catch(() => {});
+    };
+    const call = callTool(app, TOOLS[toolName(params.name)], params.arguments ?? {}, { signal, step });
+    running.add(call);
+    return call.finally(() => running.delete(call));
+  });
+  return server;
 }
 
 async function callTool(

@@ -1,5 +1,5 @@
-import { Client } from '@modelcontextprotocol/sdk/client/index.js';
-import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
+import { Client } from '@modelcontextprotocol/client';
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { afterAll, expect, test } from 'vitest';
 import { succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
@@ -17,7 +17,6 @@ async function call(name: string, args: Record<string, unknown> = {}): Promise<s
   const options = { timeout: 80_000 };
   const { content, isError } = await client.callTool(
     { name: `redisTopology_${name}`, arguments: args },
-    undefined,
     options,
   );
   const [first] = content as { text: string }[];
@@ -100,9 +99,12 @@ test('a server that is told to end during a creation leaves nothing', { tags: ['
   await new Promise<void>((resolve) => {
     const onprogress = ({ message = '' }) => message.startsWith('Starting') && resolve();
     leaver
-      .callTool({ name: 'redisTopology_create', arguments: { ...wanted, confirm: true } }, undefined, {
-        onprogress,
-      })
+      .callTool(
+        { name: 'redisTopology_create', arguments: { ...wanted, confirm: true } },
+        {
+          onprogress,
+        },
+      )
       .catch(() => {});
   });
   process.kill(transport.pid ?? 0, 'SIGTERM');

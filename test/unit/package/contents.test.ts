@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { Client } from '@modelcontextprotocol/sdk/client/index.js';
-import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
+import { Client } from '@modelcontextprotocol/client';
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import type { Metafile } from 'esbuild';
 import { expect, test } from 'vitest';
 
@@ -101,14 +101,19 @@ test('nothing is loaded by import(), which on Node 20 finds no names in a minifi
   expect(importing).toEqual([]);
 });
 
-test('an editor can run the server of the tools for assistants', async () => {
-  const client = new Client({ name: 'test', version: '1' });
-  const args = [join(root, 'dist/command-line.js'), 'mcp'];
-  await client.connect(new StdioClientTransport({ command: node, args }));
-  const { tools } = await client.listTools();
-  expect(tools.map(({ name }) => name)).toContain('redisTopology_create');
-  await client.close();
-}, 60_000);
+test.each(['legacy', { pin: '2026-07-28' }] as const)(
+  'an editor can run the server of the tools for assistants (protocol: %j)',
+  async (mode) => {
+    const client = new Client({ name: 'test', version: '1' }, { versionNegotiation: { mode } });
+    const args = [join(root, 'dist/command-line.js'), 'mcp'];
+    await client.connect(new StdioClientTransport({ command: node, args }));
+    const { tools } = await client.listTools();
+    expect(tools.map(({ name }) => name)).toContain('redisTopology_create');
+    expect(await client.callTool({ name: 'redisTopology_read' })).toMatchObject({ isError: true });
+    await client.close();
+  },
+  60_000,
+);
 
 test('with DEBUG=*, the bundled libraries print nothing, and the variable stays as it is', () => {
   const program = `

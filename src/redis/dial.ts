@@ -1,11 +1,11 @@
 import { BlockList, connect, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Place } from '../domain/model/addresses/server-url';
 import { errorMessage } from '../domain/model/failure';
 import type { Login } from '../domain/model/secrets';
 import { startTimeout, timeLimits } from '../time-limits';
+import { retry } from '../wait';
 import type { RouteProofs } from './route-proofs';
 import type { TlsIdentity } from './tls';
 
@@ -176,13 +176,11 @@ export async function openRoute(target: Target, route: DirectRoute | 'tunnel'): 
     if (!target.tunnel) throw new Error('no route to it');
     return target.tunnel();
   }
-  for (const end = performance.now() + (route.isProven ? STARTING_MS : 0); ; await sleep(15)) {
-    try {
-      return await dialTcp(route.host, route.port);
-    } catch (error) {
-      if (performance.now() >= end || failedRoute(route.route, error).how !== 'refused') throw error;
-    }
-  }
+  return retry(
+    () => dialTcp(route.host, route.port),
+    (error) => failedRoute(route.route, error).how === 'refused',
+    { timeoutMs: route.isProven ? STARTING_MS : 0, everyMs: 15 },
+  );
 }
 
 export function failedRoute(route: RouteName, error: unknown): FailedRoute {

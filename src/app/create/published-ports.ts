@@ -2,6 +2,7 @@
  * An engine in a virtual machine forwards each published port some time after its container has started. Our own checks
  * do not notice, because they also reach servers through the engine.
  */
+
 import { runsInContainerOf } from '../../docker/networks/own-container';
 import { type Published, publishedAt } from '../../domain/model/addresses/addresses';
 import { Cancelled, Failure, withCause } from '../../domain/model/failure';
@@ -9,10 +10,10 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import type { EngineAccess, ServerAccess } from '../../monitor/roles';
-import { rest } from '../../operations/nodes/wait';
 import { hasBridge, type Target } from '../../redis/dial';
 import { repliesAt, whyUnproven } from '../../redis/published-port';
 import { scaled } from '../../time-limits';
+import { rest } from '../../wait';
 import type { Application } from '../application';
 
 /** How long the first port may take. Lima looks for new ones every three seconds. ms */

@@ -13,9 +13,10 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { dataNodes, observedRole } from '../../domain/model/topology';
 import { connectedPrograms } from '../../monitor/connected-programs';
-import { NotYet, rest, waitUntil } from '../../operations/nodes/wait';
+import { NotYet, waitUntil } from '../../operations/nodes/wait';
 import { directClientNames } from '../../operations/programs/direct-clients';
 import { ProgramObserver } from '../../operations/programs/observe-programs';
+import { rest, waitWhile } from '../../wait';
 import type { Application } from '../application';
 
 /** Time for a program that has begun to work to open its other connections, ms. */
@@ -118,8 +119,12 @@ export async function awaitProgram(
   const awaitSteady = async (): Promise<string | undefined> => {
     await rest(STARTING_MS, signal);
     // A program may read its settings long before it begins to work. The verdict says so if it never does.
-    const end = steadyWaitEnd(deadline, Date.now());
-    while (!isSteady() && Date.now() < end) await rest(100, signal);
+    const now = Date.now();
+    await waitWhile(() => !isSteady(), {
+      timeoutMs: steadyWaitEnd(deadline, now) - now,
+      everyMs: 100,
+      signal,
+    });
     const used = [...(traffic?.nodesInUse(Date.now()) ?? []), ...observer.nodesInUse()];
     return used.find((one) => nodes.some((node) => node.name === one && observedRole(node) === 'master'));
   };

@@ -4,6 +4,7 @@ import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/fail
 import { exactDuration, formatDuration } from '../../domain/model/format';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
+import { poll, waitWhile } from '../../wait';
 
 const POLL_MS = 250;
 
@@ -108,17 +109,17 @@ export class RequestLoad {
   /** Waits until the URL answers, and then keeps calling it. @throws Failure if it does not in time; Cancelled */
   async start(timeoutMs: number, { signal, step }: OperationContext): Promise<void> {
     step(text('Waiting for {0} to answer', this.#label));
-    for (const end = Date.now() + timeoutMs; ; await sleep(POLL_MS)) {
+    const ask = async (): Promise<string | undefined> => {
       const sent = await this.#send(signal);
-      const error = sent.isLimited ? `status ${TOO_MANY_REQUESTS}` : sent.error;
       throwIfCancelled(signal);
-      if (error === undefined) break;
-      if (Date.now() >= end)
-        throw new Failure(text('{0} did not answer within {1}', this.#label, formatDuration(timeoutMs)), {
-          why: error,
-          next: text('Choose a URL of your program that answers a GET request with a status below 400.'),
-        });
-    }
+      return sent.isLimited ? `status ${TOO_MANY_REQUESTS}` : sent.error;
+    };
+    const error = await poll(ask, (found) => found === undefined, { timeoutMs, everyMs: POLL_MS });
+    if (error !== undefined)
+      throw new Failure(text('{0} did not answer within {1}', this.#label, formatDuration(timeoutMs)), {
+        why: error,
+        next: text('Choose a URL of your program that answers a GET request with a status below 400.'),
+      });
     this.#timer = setInterval(() => this.#requests.push(this.#send(this.#stopped.signal)), this.#everyMs);
   }
 
@@ -132,8 +133,7 @@ export class RequestLoad {
   async finish(since: number, early?: AbortSignal, hungUntil?: number): Promise<Requests> {
     const latest = this.#requests.slice(-RECOVERED_AFTER);
     if (!early || !(await Promise.all(latest)).every(isGood)) {
-      for (const end = Date.now() + SAVED_MS; early && !early.aborted && Date.now() < end; )
-        await sleep(POLL_MS);
+      await waitWhile(() => early?.aborted === false, { timeoutMs: SAVED_MS, everyMs: POLL_MS });
       await sleep((RECOVERED_AFTER + 1) * this.#everyMs);
     }
     clearInterval(this.#timer);

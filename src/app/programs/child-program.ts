@@ -2,9 +2,9 @@ import { type ChildProcess, execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { type Text, text } from '../../domain/model/text';
+import { waitWhile } from '../../wait';
 
 /** How long a program may take to end when its time is up, ms. */
 export const GRACE_MS = 10_000;
@@ -135,7 +135,7 @@ export async function superviseProgram(
     if (isWindows && !exited.signal.aborted) await endOnWindows(child, warn);
     if (!isWindows) send('SIGTERM');
     const isLeft = (): boolean => (isWindows ? !exited.signal.aborted : send(0));
-    for (const end = Date.now() + GRACE_MS; isLeft() && Date.now() < end; ) await sleep(50);
+    await waitWhile(isLeft, { timeoutMs: GRACE_MS, everyMs: 50 });
     if (!isWindows) send('SIGKILL');
     process.off('exit', kill);
   };

@@ -78,7 +78,8 @@ export async function runInTurns(
       const isLocal = next?.isLocal ?? true;
       const code = await run(isLocal, Readable.from(turn(isLocal)));
       if (unreadable) throw unreadable;
-      if (code !== 0 || next?.isLocal !== !isLocal) return code;
+      const otherSideHasTurn = next !== undefined && next.isLocal !== isLocal;
+      if (code !== 0 || !otherSideHasTurn) return code;
     }
   } finally {
     input.destroy();

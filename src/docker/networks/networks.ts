@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
+import { Failure, throwIfCancelled } from '../../domain/model/failure';
 import { shortContainerId } from '../../domain/model/format';
 import { text } from '../../domain/model/text';
+import { rest } from '../../wait';
 import { inspectContainer } from '../containers/containers';
 import { type Engine, request } from '../engine';
 import { engineWords, isNotFound, isRefusal } from '../engine-errors';
@@ -153,9 +153,7 @@ export async function createTopologyNetwork(
     // The engine hands out the lowest free subnet, which is the one that a concurrent creation has just released. If
     // both tried again at once, they would keep taking each other's subnet.
     const windowMs = Math.min((performance.now() - startedAt) * 2 * attempt, MAX_PAUSE_MS);
-    await sleep(Math.random() * windowMs, undefined, { signal }).catch(() => {
-      throw new Cancelled();
-    });
+    await rest(Math.random() * windowMs, signal);
   }
 }
 

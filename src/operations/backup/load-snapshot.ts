@@ -1,12 +1,13 @@
 import { errorMessage, throwIfCancelled } from '../../domain/model/failure';
-import { NEVER, type OperationContext } from '../../domain/model/operation-context';
+import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { infoOf, type Server, settingOf } from '../keys/keyspace';
 import { ownConnection } from '../nodes/node-handle';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
 import { isSaving, tidy } from '../snapshots/consistent-save';
 import {
@@ -126,7 +127,7 @@ async function follows(
     } catch (error) {
       why = errorMessage(error);
     }
-    await rest(100, NEVER);
+    await rest(100);
   }
   log.warn(`${replica.name} has not synchronized: ${why}`);
   return false;

@@ -4,8 +4,9 @@ import { Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
 import { firstOnEachMachine } from '../../domain/topologies/create/placement';
+import { poll } from '../../wait';
 import type { NodeHandle } from '../nodes/node-handle';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 
 type Peer = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
 
@@ -36,26 +37,27 @@ export async function checkNetwork(
 }
 
 async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal): Promise<void> {
-  const deadline = performance.now() + REACHED_WITHIN_MS;
   // If a node has exited, the network is not to blame. The next step reports the server's own error.
   const hasExited = async () => ((await from.postMortem()) ?? (await to.postMortem())) !== undefined;
-  for (; ; await rest(250, signal)) {
+  const whyUnreached = async (): Promise<string | undefined> => {
     const why = await probePort(engine, from.containerId, to.address, to.port, signal).catch(
       async (error: unknown) => {
         if (!(await hasExited())) throw error;
       },
     );
-    if (why === undefined || (await hasExited())) return;
-    if (performance.now() < deadline) continue;
-    throw new Failure(
-      text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),
-      {
-        why,
-        next: text(
-          'Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm. An encrypted network also needs IP protocol 50 (ESP), and kernels that support IPsec.',
-        ),
-        remedies: ['retry'],
-      },
-    );
-  }
+    return why === undefined || (await hasExited()) ? undefined : why;
+  };
+  const pace = { timeoutMs: REACHED_WITHIN_MS, everyMs: 250, signal };
+  const why = await poll(whyUnreached, (found) => found === undefined, pace);
+  if (why === undefined) return;
+  throw new Failure(
+    text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),
+    {
+      why,
+      next: text(
+        'Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm. An encrypted network also needs IP protocol 50 (ESP), and kernels that support IPsec.',
+      ),
+      remedies: ['retry'],
+    },
+  );
 }

@@ -1,7 +1,7 @@
 import type { Engine } from '../../docker/engine';
 import { isHostPortFree, takenPorts } from '../../docker/networks/ports';
 import { scaled } from '../../time-limits';
-import { rest } from '../nodes/wait';
+import { rest } from '../../wait';
 
 /** Lima looks at its ports every three seconds. ms */
 const RELEASED_WITHIN_MS = 5000;

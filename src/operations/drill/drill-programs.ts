@@ -21,7 +21,7 @@ import { LEARNING_MS, MAX_OVERDUE_MS } from '../../domain/clients/programs/work/
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { rest } from '../nodes/wait';
+import { rest } from '../../wait';
 
 /** The recovery itself may close connections, so programs get this long afterwards even without a hold. ms */
 const MIN_RETURN_MS = 4000;

@@ -8,8 +8,9 @@ import { observedRole } from '../../domain/model/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import { NoRoute } from '../../redis/dial';
 import { ConnectionLost, ServerError, within } from '../../redis/reply';
+import { poll } from '../../wait';
 import { explained } from '../nodes/node-handle';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { ClientConnections, NOTICED_MS } from './drill-client';
 import { runScript } from './scripts';
 
@@ -63,15 +64,17 @@ export class FaultWitness {
   async confirm(signal: AbortSignal): Promise<void> {
     await settleAll(
       this.#nodes.map(async (node) => {
-        for (const end = performance.now() + EFFECT_MS; ; await rest(50, signal)) {
-          const seen = await this.#look(node);
-          if (seen === true) return;
-          if (performance.now() >= end)
-            throw inconclusive(
-              text('The drill proves nothing: its fault had no effect on {0}', node.name),
-              seen,
-            );
-        }
+        const pace = { timeoutMs: EFFECT_MS, everyMs: 50, signal };
+        const seen = await poll(
+          () => this.#look(node),
+          (found) => found === true,
+          pace,
+        );
+        if (seen !== true)
+          throw inconclusive(
+            text('The drill proves nothing: its fault had no effect on {0}', node.name),
+            seen,
+          );
       }),
     );
   }

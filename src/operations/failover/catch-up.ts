@@ -5,9 +5,9 @@ import { parseInfo } from '../../domain/model/parse/info';
 import { nothingChanged } from '../../domain/model/partly-done';
 import { text } from '../../domain/model/text';
 import type { PauseMethod } from '../../domain/topologies/failover/failover-plan';
+import { poll, rest } from '../../wait';
 import type { FailoverNode } from '../nodes/node-handle';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
-import { rest } from '../nodes/wait';
 
 type Replica = Pick<FailoverNode, 'name' | 'connection'>;
 
@@ -69,25 +69,22 @@ export async function waitUntilNear(
   withinMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const end = performance.now() + NEAR_MS;
-  for (;;) {
+  const catchUp = async (): Promise<string | undefined> => {
     throwIfCancelled(signal);
     const info = parseInfo(String(await master.connection.run(['INFO', 'replication'])));
     const goal = {
       offset: Number(info.get('master_repl_offset')),
       replicationId: info.get('master_replid') ?? '',
     };
-    const lacks = await waitUntilCaughtUp(replica, goal, withinMs);
-    if (lacks === undefined) return;
-    if (performance.now() > end) {
-      throw new Failure(text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name), {
-        why: lacks,
-        next: nothingChanged(text('{0} is still the master.', master.name)),
-        remedies: ['retry', 'showLog'],
-      });
-    }
-    await sleep(50);
-  }
+    return waitUntilCaughtUp(replica, goal, withinMs);
+  };
+  const lacks = await poll(catchUp, (found) => found === undefined, { timeoutMs: NEAR_MS, everyMs: 50 });
+  if (lacks === undefined) return;
+  throw new Failure(text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name), {
+    why: lacks,
+    next: nothingChanged(text('{0} is still the master.', master.name)),
+    remedies: ['retry', 'showLog'],
+  });
 }
 
 /** How often to try again when the replica did not catch up in time. */

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { assertChecks, type Check } from '../../domain/model/checks';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
@@ -19,6 +18,7 @@ import {
 } from '../../domain/topologies/failover/failover-plan';
 import { NoRoute } from '../../redis/dial';
 import { isLoading, NoReply, ServerError } from '../../redis/reply';
+import { poll, retry } from '../../wait';
 import { type FailoverNode, roleOf } from '../nodes/node-handle';
 import type { WritePause } from '../nodes/pause-writes';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
@@ -185,11 +185,9 @@ async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     const last = Number(parseInfo(String(replies.at(-1))).get('master_repl_offset'));
     const lacks = () => offsetOf(to).then((offset) => last - offset);
-    for (const end = performance.now() + ARRIVES_MS; ; await sleep(2)) {
-      const bytes = await lacks();
-      if (bytes <= PING_BYTES) return;
-      if (performance.now() > end) throw new NoReply(`${to.name} lacks ${bytes} bytes of its last moment`);
-    }
+    const bytes = await poll(lacks, (found) => found <= PING_BYTES, { timeoutMs: ARRIVES_MS, everyMs: 2 });
+    if (bytes <= PING_BYTES) return;
+    throw new NoReply(`${to.name} lacks ${bytes} bytes of its last moment`);
   } catch (error) {
     if (error instanceof LockLost) throw error;
     await takeBack(master, to);
@@ -251,19 +249,16 @@ async function sendUntilAccepted(
   otherwise: (cause: unknown) => Failure,
   forMs = INSIST_MS,
 ) {
-  const end = performance.now() + forMs;
-  for (;;) {
-    try {
-      const replies = await node.order(commands, 1000);
-      for (const reply of replies) if (reply instanceof ServerError) throw reply;
-      return replies;
-    } catch (error) {
-      if (error instanceof LockLost) throw error;
-      const passing = error instanceof NoReply || error instanceof NoRoute || isLoading(error);
-      if (!passing || performance.now() > end) throw otherwise(error);
-      await sleep(20);
-    }
-  }
+  const order = async () => {
+    const replies = await node.order(commands, 1000);
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    return replies;
+  };
+  const mayPass = (error: unknown): boolean =>
+    error instanceof NoReply || error instanceof NoRoute || isLoading(error);
+  return retry(order, mayPass, { timeoutMs: forMs, everyMs: 20 }).catch((error: unknown) => {
+    throw error instanceof LockLost ? error : otherwise(error);
+  });
 }
 
 /** The master was demoted and cannot be reached to undo that. */

@@ -16,9 +16,9 @@ import {
 import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
 import type { NodeControl } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
+import { rest } from '../../wait';
 import { settingOf } from '../keys/keyspace';
 import { explained, isServerTrouble } from '../nodes/node-handle';
-import { rest } from '../nodes/wait';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;

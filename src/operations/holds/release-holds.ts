@@ -5,7 +5,7 @@ import { lastOf } from '../../domain/model/config/directives';
 import { errorMessage } from '../../domain/model/failure';
 import { someNames } from '../../domain/model/node-names';
 import { HELD, type Hold } from '../../domain/model/observed/hold';
-import { NEVER, type OperationContext } from '../../domain/model/operation-context';
+import type { OperationContext } from '../../domain/model/operation-context';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
@@ -21,11 +21,12 @@ import {
 import { trustedMasterOf } from '../../domain/topologies/take-down/succession';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { isServerTrouble } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { reportingWait } from '../nodes/report-wait';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 
 interface ReleaseOptions {
   /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */
@@ -51,7 +52,7 @@ export async function releaseHolds(
   const engine = await monitor.connect();
   const containers = monitor.store.get(topologyId)?.nodes.flatMap(({ container }) => container?.id ?? []);
   let isReported = false;
-  for (const end = Date.now() + waitMs; ; await rest(200, NEVER)) {
+  for (const end = performance.now() + waitMs; ; await rest(200)) {
     const records = await readTakeDownRecords(engine, topologyId, containers);
     if (records.length === 0) return [];
     const topology = await monitor.query(topologyId, { relist: true });
@@ -77,7 +78,7 @@ export async function releaseHolds(
       );
       if (!node || isUp(node)) await removeTakeDownRecord(engine, consent);
     }
-    if (left.flat().length === 0 || Date.now() >= end || operation.signal.aborted) return left.flat();
+    if (left.flat().length === 0 || performance.now() >= end || operation.signal.aborted) return left.flat();
     const held = topology.nodes.filter(({ id }) => left.flat().some(({ node }) => node === id));
     if (!isReported) operation.step(text('Waiting until {0} may be promoted again', someNames(held)));
     isReported = true;
@@ -197,10 +198,10 @@ export async function awaitReconnection(
 ): Promise<void> {
   await reportingWait(step, text('Waiting for {0} to reconnect to its master', sentinel.name), async () => {
     const connection = await monitor.connectionTo(sentinel.id);
-    for (const start = Date.now(); ; await rest(25, NEVER)) {
+    for (const start = performance.now(); ; await rest(25)) {
       const master = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
       if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
-      if (Date.now() - start < RECONNECTED_MS) continue;
+      if (performance.now() - start < RECONNECTED_MS) continue;
       const isHeld = master?.get('down-after-milliseconds') === HELD['down-after-milliseconds'];
       const silentMs = Number(master?.get('last-ping-reply'));
       const willRetry = isHeld && silentMs >= RECONNECTED_MS && silentMs < HELD_RECONNECTED_MS;

@@ -4,11 +4,12 @@ import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { isUp, observedRole } from '../../domain/model/topology';
 import type { NodeControl, TopologyReader } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { shardsOf, withNeighbors } from '../copies/find-shards';
 import { isServerTrouble } from '../nodes/node-handle';
 import { type Info, readInfo } from '../nodes/node-state';
 import { reportingWait } from '../nodes/report-wait';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
 
 /** A replica tries to connect once a second, and an attempt at the address of a stopped container takes three. In ms. */
@@ -88,14 +89,14 @@ function awaitLink(
   { step, signal }: OperationContext,
 ): Promise<void> {
   return reportingWait(step, text('Waiting for {0} to rejoin', node.name), async (because) => {
-    const start = Date.now();
+    const start = performance.now();
     for (let busyAt = start; ; await rest(50, signal)) {
       let why: string | undefined;
       let patienceMs = CONNECTED_MS;
       try {
         const info = await readInfo(monitor, node);
         why = workIn(info, stopsNext);
-        if (why !== undefined) busyAt = Date.now();
+        if (why !== undefined) busyAt = performance.now();
         else if (info.get('master_link_status') === 'down') why = 'master_link_status:down';
         else return;
       } catch (error) {
@@ -105,7 +106,7 @@ function awaitLink(
         patienceMs = (await monitor.postMortem(node)) === undefined ? SILENT_MS : 0;
       }
       because(why);
-      if (Date.now() - busyAt > patienceMs || Date.now() - start > LOADED_MS)
+      if (performance.now() - busyAt > patienceMs || performance.now() - start > LOADED_MS)
         return monitor.log.warn(`${node.name} has not rejoined: ${why}`);
     }
   });

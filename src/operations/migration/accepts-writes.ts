@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure } from '../../domain/model/failure';
 import { type Text, text } from '../../domain/model/text';
 import type { MoveMethod } from '../../domain/topologies/migration/migration-progress';
 import { ServerError } from '../../redis/reply';
 import { timeLimits } from '../../time-limits';
+import { poll } from '../../wait';
 import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { CountedMove, MigrationNode, MigrationNodes } from './migration-node';
@@ -97,14 +97,16 @@ async function assertWritable(
   command: Command,
   what: Text,
 ): Promise<void> {
-  for (const end = performance.now() + ACKNOWLEDGED_MS; ; await sleep(100)) {
-    const refusal = await writeRefusal(node, side, command);
-    if (!refusal) return;
-    if (refusal.code === 'NOREPLICAS' && performance.now() < end) continue;
-    throw new Failure(what, {
-      why: refusal.message,
-      next: ADVICE[refusal.code]?.(),
-      remedies: ['retry', 'openDashboard'],
-    });
-  }
+  const pace = { timeoutMs: ACKNOWLEDGED_MS, everyMs: 100 };
+  const refusal = await poll(
+    () => writeRefusal(node, side, command),
+    (found) => found?.code !== 'NOREPLICAS',
+    pace,
+  );
+  if (!refusal) return;
+  throw new Failure(what, {
+    why: refusal.message,
+    next: ADVICE[refusal.code]?.(),
+    remedies: ['retry', 'openDashboard'],
+  });
 }

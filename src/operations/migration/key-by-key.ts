@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
 import { nothingChanged } from '../../domain/model/partly-done';
@@ -15,6 +14,7 @@ import {
   splitTrial,
 } from '../../domain/topologies/migration/migration-method';
 import { timeLimits } from '../../time-limits';
+import { poll } from '../../wait';
 import {
   copyWithProtection,
   hasProtectedKeys,
@@ -150,8 +150,11 @@ const mustEndByGossip = (drained: NodeSnapshot): boolean => replicatesSlots(drai
 const GOSSIP_MS = 2000;
 
 async function waitForGossip(source: MigrationNode, slots: readonly number[]): Promise<void> {
-  const end = performance.now() + GOSSIP_MS;
-  while ((await ownsAny(source, slots)) && performance.now() < end) await sleep(10);
+  await poll(
+    () => ownsAny(source, slots),
+    (owns) => !owns,
+    { timeoutMs: GOSSIP_MS, everyMs: 10 },
+  );
 }
 
 /**

@@ -12,13 +12,14 @@ import { hasOpenSlots } from '../../domain/topologies/failover/plan-failover';
 import { type Plan, stepsOf } from '../../domain/topologies/newest-copy/decision';
 import { describeLoss } from '../../domain/topologies/newest-copy/describe-loss';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { type ShardNodes, shardsOf, withNeighbors } from '../copies/find-shards';
 import { ShardReader } from '../copies/shard-reader';
 import { runFailover } from '../failover/run-failover';
 import { recordConsent } from '../holds/consent';
 import { holdReplica, NOTICED_MS } from '../holds/holds';
 import type { Remark } from '../nodes/remark';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { backUpDoubtful } from './safeguards';
 
 /** How long a replica that has just started may take to copy the data, in ms. */
@@ -169,7 +170,7 @@ export async function beforeRestart(
 ): Promise<Remark[]> {
   const found = monitor.store.findNode(nodeId);
   if (!found) return [];
-  for (const end = Date.now() + COPIED_MS; ; await rest(250, operation.signal)) {
+  for (const end = performance.now() + COPIED_MS; ; await rest(250, operation.signal)) {
     const topology = await monitor.query(found.topology.id);
     const [shard] = shardsOf(topology, [nodeId]);
     if (!shard) return [];
@@ -180,7 +181,7 @@ export async function beforeRestart(
       const isRunning = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
       const mayBeCopied =
         isRunning(node) && observedRole(node) !== 'replica' && shard.nodes.filter(isRunning).length > 1;
-      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && Date.now() < end) {
+      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && performance.now() < end) {
         operation.step(text('Waiting for a replica of {0} to catch up', node.name));
         continue;
       }

@@ -8,9 +8,10 @@ import { failingOver } from '../../domain/topologies/failover/plan-failover';
 import { type Plan, stepsOf } from '../../domain/topologies/newest-copy/decision';
 import { describeLoss } from '../../domain/topologies/newest-copy/describe-loss';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { findShards } from '../copies/find-shards';
 import { ShardReader } from '../copies/shard-reader';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 
 export interface StartOptions {
   /** It is the second half of a restart. */
@@ -66,7 +67,7 @@ export async function planSafeStarts(
   operation: OperationContext,
   options: StartOptions,
 ): Promise<ShardPlan[]> {
-  for (const end = Date.now() + SETTLED_MS; ; await rest(500, operation.signal)) {
+  for (const end = performance.now() + SETTLED_MS; ; await rest(500, operation.signal)) {
     const topology = await monitor.query(topologyId);
     const plans = await planStarts(monitor, topology, nodeIds, operation, options);
     const losses = plans.flatMap(({ reader, losses }) =>
@@ -83,7 +84,7 @@ export async function planSafeStarts(
       if (node.container?.state === 'paused')
         throw new Failure(what, { why: `${node.name}: ${node.container.status}`, next });
       operation.step(text('Waiting for {0} to respond', node.name));
-      if (Date.now() < end) continue;
+      if (performance.now() < end) continue;
       throw new Failure(what, {
         why: `${node.name} does not answer`,
         next: text('Start the replicas first.'),
@@ -91,7 +92,7 @@ export async function planSafeStarts(
     }
     if (losses[0]) refuseLoss(operation, [losses[0].what], losses[0].next);
     const promotes = plans.some(({ steps }) => stepsOf(steps, 'promote').length > 0);
-    if (!promotes || failingOver(topology) === undefined || Date.now() > end) return plans;
+    if (!promotes || failingOver(topology) === undefined || performance.now() > end) return plans;
     operation.step(text('Waiting for the sentinels to finish their failover'));
   }
 }

@@ -1,9 +1,8 @@
 import { type Memory, memoryOf } from '../../domain/model/memory-limits';
-import { NEVER } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
-import { rest } from './wait';
+import { rest } from '../../wait';
 
 /** @throws NoRoute, NoReply, ServerError */
 export async function readMemory(connection: NodeConnection): Promise<Memory> {
@@ -23,7 +22,7 @@ export async function memoryAfterEviction(connection: NodeConnection): Promise<M
   let memory = await readMemory(connection);
   while (memory.limit > 0 && memory.used > memory.limit && performance.now() < end) {
     const { evictedKeys } = memory;
-    await rest(50, NEVER);
+    await rest(50);
     memory = await readMemory(connection);
     if (memory.evictedKeys === evictedKeys) break;
   }

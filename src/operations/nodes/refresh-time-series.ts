@@ -5,9 +5,10 @@ import { text } from '../../domain/model/text';
 import type { ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { isLoading } from '../../redis/reply';
+import { rest } from '../../wait';
 import { isServerTrouble } from './node-handle';
 import { reportingWait } from './report-wait';
-import { NotYet, rest, settleAll, waitUntil } from './wait';
+import { NotYet, settleAll, waitUntil } from './wait';
 
 /** Nodes usually exchange pings within a few seconds. ms */
 const GOSSIP_MS = 15_000;

@@ -1,8 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
+import { Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { type Text, text } from '../../domain/model/text';
+import { poll } from '../../wait';
 import { reportingWait } from './report-wait';
+
+export { rest } from '../../wait';
 
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
 export class NotYet {
@@ -31,31 +33,30 @@ interface WaitOptions {
 export function waitUntil<T>(what: Text, test: () => Promise<T | NotYet>, options: WaitOptions): Promise<T> {
   const { step, shown = what } = options;
   return step
-    ? reportingWait(step, shown, (because) => poll(what, test, options, because))
-    : poll(what, test, options);
+    ? reportingWait(step, shown, (because) => pollOrFail(what, test, options, because))
+    : pollOrFail(what, test, options);
 }
 
-async function poll<T>(
+async function pollOrFail<T>(
   what: Text,
   test: () => Promise<T | NotYet>,
   options: WaitOptions,
   because?: (cause: string) => void,
 ): Promise<T> {
-  const end = Date.now() + options.timeoutMs;
-  for (;;) {
-    throwIfCancelled(options.signal);
+  const { signal, timeoutMs, everyMs = 25, next } = options;
+  const look = async (): Promise<T | NotYet> => {
+    throwIfCancelled(signal);
     const found = await test();
-    if (!(found instanceof NotYet)) return found;
-    because?.(found.because);
-    if (Date.now() >= end) {
-      throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(options.timeoutMs / 1000)), {
-        why: found.because,
-        ...(options.next && { next: options.next }),
-        remedies: ['retry', 'showLog'],
-      });
-    }
-    await rest(options.everyMs ?? 25, options.signal);
-  }
+    if (found instanceof NotYet) because?.(found.because);
+    return found;
+  };
+  const last = await poll(look, (found) => !(found instanceof NotYet), { timeoutMs, everyMs, signal });
+  if (!(last instanceof NotYet)) return last;
+  throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(timeoutMs / 1000)), {
+    why: last.because,
+    ...(next && { next }),
+    remedies: ['retry', 'showLog'],
+  });
 }
 
 /**
@@ -91,15 +92,5 @@ export async function settleAll<T>(under: Iterable<Promise<T>>): Promise<T[]> {
   return ended.map((r) => {
     if (r.status === 'rejected') throw r.reason;
     return r.value;
-  });
-}
-
-/** A timer that is set to more fires at once. ms */
-const MAX_TIMER_MS = 2 ** 31 - 1;
-
-/** Does nothing for a while. @throws Cancelled as soon as the signal is aborted */
-export async function rest(ms: number, signal: AbortSignal): Promise<void> {
-  await sleep(Math.min(ms, MAX_TIMER_MS), undefined, { signal }).catch(() => {
-    throw new Cancelled();
   });
 }

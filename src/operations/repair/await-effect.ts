@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf, observedRole } from '../../domain/model/topology';
 import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
-import { rest } from '../nodes/wait';
+import { rest } from '../../wait';
 import type { RepairContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */
@@ -40,8 +40,8 @@ export async function waitForCondition(
     const topology = existing(diagnostics.examined(topologyId));
     return whyStuck(id, topology, evaluateNow(topology, monitor.now()));
   };
-  const end = Date.now() + withinMs;
-  for (let explainAt = Date.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
+  const end = performance.now() + withinMs;
+  for (let explainAt = performance.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
     throwIfCancelled(signal);
     const topology = await seen(context, topologyId);
     const lacking = lacks(topology);
@@ -49,7 +49,7 @@ export async function waitForCondition(
     const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
     const exit = silent && (await exitReport(await monitor.connect(), containerOf(silent).id, signal));
     if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
-    if (Date.now() >= end) {
+    if (performance.now() >= end) {
       const { evidence, next } = await explain();
       throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(withinMs / 1000)), {
         why: [lacking, ...evidence].join('; '),
@@ -57,10 +57,10 @@ export async function waitForCondition(
         remedies: ['retry', 'showLog'],
       });
     }
-    if (Date.now() >= explainAt) {
+    if (performance.now() >= explainAt) {
       step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? lacking));
       if (repeatsBecause) await repeat?.();
-      explainAt = Date.now() + EXPLAIN_MS;
+      explainAt = performance.now() + EXPLAIN_MS;
     }
   }
 }

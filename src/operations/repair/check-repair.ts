@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import type { Diagnoser } from '../../monitor/diagnoser';
 import type { TopologyReader } from '../../monitor/roles';
-import { rest } from '../nodes/wait';
+import { rest } from '../../wait';
 
 interface CheckContext {
   readonly monitor: Pick<TopologyReader, 'now' | 'askAll' | 'relist'> & {

@@ -7,9 +7,9 @@ import { containerOf } from '../../domain/model/topology';
 import { writesRunBy } from '../../domain/topologies/copies/running-copy';
 import { hasReached, positionIn } from '../../domain/topologies/take-down/master-data';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { type Comparison, compareReplica } from '../keys/compare-replica';
 import { type Info, readInfo } from '../nodes/node-state';
-import { rest } from '../nodes/wait';
 import { reportedValues } from '../servers/node-config';
 
 /** A replica that needs longer to apply what its master has just done is compared. In ms. */
@@ -75,8 +75,8 @@ async function hasOnlyLoadedData(
   const position = positionIn(goal);
   const log = await readLogTail(await monitor.connect(), containerOf(replica).id, MAX_LOG_LINES);
   if (streamLoadedIn(log) !== position.replicationId) return false;
-  for (const end = Date.now() + CAUGHT_UP_MS; !hasReached(own, position); await rest(5, signal)) {
-    if (Date.now() > end) return false;
+  for (const end = performance.now() + CAUGHT_UP_MS; !hasReached(own, position); await rest(5, signal)) {
+    if (performance.now() > end) return false;
     own = await readInfo(monitor, replica, 'all');
   }
   return own.get('master_link_status') === 'up';

@@ -1,10 +1,11 @@
-import { Failure } from '../../domain/model/failure';
+import { Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { ClusterView } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { undisputedLibraries } from '../../domain/topologies/migration/plan-carrying';
 import { type Reply, ServerError } from '../../redis/reply';
+import { poll } from '../../wait';
 import { linkUp } from '../create/configure-replication';
 import { agreement } from '../create/form-cluster';
 import { librariesOf, listLibraries, loadCommands } from '../keys/beside-keys';
@@ -138,18 +139,12 @@ const TOLD_MS = 15_000;
  * @throws Cancelled
  */
 async function shardIdsKnown(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
-  const wait = waitUntil(
-    text('waiting for the nodes to discover each other'),
-    async () => {
-      const answers = await Promise.all(nodes.map((m) => m.connection.batch([['CLUSTER', 'SHARDS']])));
-      const untold = nodes.filter((_, i) => hasLoneReplica(answers[i]?.[0]));
-      return untold.length === 0 || new NotYet(untold.map((m) => m.name).join(', '));
-    },
-    { signal, timeoutMs: TOLD_MS, everyMs: 100 },
-  );
-  await wait.catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-  });
+  const areKnown = async (): Promise<boolean> => {
+    throwIfCancelled(signal);
+    const answers = await Promise.all(nodes.map((m) => m.connection.batch([['CLUSTER', 'SHARDS']])));
+    return !answers.some(([shards]) => hasLoneReplica(shards));
+  };
+  await poll(areKnown, Boolean, { signal, timeoutMs: TOLD_MS, everyMs: 100 });
 }
 
 /**

@@ -18,7 +18,8 @@ import {
 import { failingOver } from '../../domain/topologies/failover/plan-failover';
 import { isBeforePromotion } from '../../domain/topologies/failover/sentinel-reset';
 import type { NodeControl } from '../../monitor/roles';
-import { NotYet, rest, waitUntil } from '../nodes/wait';
+import { waitWhile } from '../../wait';
+import { NotYet, waitUntil } from '../nodes/wait';
 
 /** By then sentinels have completed or abandoned a failover that is in progress. In ms. */
 export const FAILED_OVER_MS = 60_000;
@@ -96,8 +97,8 @@ export async function afterClusterElection(
     now.nodes.some((node) => nodeIds.includes(masterOf(node, now)?.id ?? '') && isCandidate(node, now));
   if (!isElecting(await monitor.query(topologyId))) return;
   step(text('Waiting for a replica to take over'));
-  const end = Date.now() + ELECTED_MS;
-  while (Date.now() < end && isElecting(await monitor.query(topologyId))) await rest(100, signal);
+  const pace = { timeoutMs: ELECTED_MS, everyMs: 100, signal };
+  await waitWhile(async () => isElecting(await monitor.query(topologyId)), pace);
 }
 
 /** The running replicas of those of these cluster nodes that are paused or cut off. Such a master is writable at once. */

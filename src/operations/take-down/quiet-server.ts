@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
 import { parseInfo } from '../../domain/model/parse/info';
@@ -13,6 +12,7 @@ import { pauseForStop, STOPPED_MS } from '../../domain/topologies/take-down/mast
 import type { ServerAccess } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
+import { poll } from '../../wait';
 import { ownConnection } from '../nodes/node-handle';
 import type { Info } from '../nodes/node-state';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
@@ -87,13 +87,14 @@ export class QuietServer {
    * @throws NoRoute, NoReply, ServerError
    */
   async save(): Promise<void> {
-    for (const end = Date.now() + SAVED_MS; ; await sleep(50)) {
-      const replies = await this.#connection.batch([['SAVE'], ...this.#hold], SAVED_MS);
-      const refused = replies.find((reply) => reply instanceof ServerError);
-      if (!refused) return;
-      // A background save that is already running lacks the latest writes, so try again after it.
-      if (!ALREADY.test(refused.message) || Date.now() > end) throw refused;
-    }
+    const save = async (): Promise<ServerError | undefined> =>
+      (await this.#connection.batch([['SAVE'], ...this.#hold], SAVED_MS)).find(
+        (reply) => reply instanceof ServerError,
+      );
+    // A background save that is already running lacks the latest writes, so try again after it.
+    const isFinal = (refusal: ServerError | undefined): boolean => !refusal || !ALREADY.test(refusal.message);
+    const refused = await poll(save, isFinal, { timeoutMs: SAVED_MS, everyMs: 50 });
+    if (refused) throw refused;
   }
 
   /**

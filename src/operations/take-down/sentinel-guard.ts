@@ -7,10 +7,11 @@ import { containerOf, dataNodes, isPresent, isUp, observedRole } from '../../dom
 import { isNeverElected } from '../../domain/topologies/failover/plan-failover';
 import { detectionMs, namedBySentinels } from '../../domain/topologies/take-down/succession';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { holdReplica, NOTICED_MS, postponeFailover } from '../holds/holds';
 import { awaitReconnection, releaseHolds } from '../holds/release-holds';
 import { isServerTrouble } from '../nodes/node-handle';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { afterFailover, outlastsHold } from './elections';
 
 /** How long a master takes to start and be heard by the sentinels. In ms. */

@@ -1,5 +1,5 @@
 import { refuseLoss } from '../../domain/model/loss';
-import { NEVER, type OperationContext } from '../../domain/model/operation-context';
+import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { dataNodes, isAbsent, isPaused, isPresent, isUp } from '../../domain/model/topology';
@@ -10,6 +10,7 @@ import type { TakeDownRecord } from '../../domain/topologies/take-down/records';
 import type { NodeControl } from '../../monitor/roles';
 import { NoRoute } from '../../redis/dial';
 import { isLoading, ServerError } from '../../redis/reply';
+import { rest } from '../../wait';
 import { recordConsent } from '../holds/consent';
 import { holdAtStart, holdReplica, NOTICED_MS, postponeFailover } from '../holds/holds';
 import { releaseHolds } from '../holds/release-holds';
@@ -18,7 +19,7 @@ import { backUpDoubtful } from '../newest-copy/safeguards';
 import { explained, isServerTrouble } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { reportingWait } from '../nodes/report-wait';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';
 import { type AfterStart, follow, leaveOldMaster } from './follow-master';
@@ -337,7 +338,7 @@ export class Return {
       for (const node of now.nodes.filter(({ id }) => this.nodeIds.includes(id)))
         await leaveOldMaster(this.monitor, now, node, this.operation);
     }
-    if (this.#postponesElection) await rest(NOTICED_MS, NEVER);
+    if (this.#postponesElection) await rest(NOTICED_MS);
     if (this.#underSentinels().length > 0)
       this.#remarks.push(
         ...(await cancelSuspendedFailovers(this.monitor, this.topology, this.nodeIds, this.operation)),
@@ -384,7 +385,7 @@ export class Return {
   async #greet(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
     const acts = this.#afterStart.flatMap(([id, act]) => (id === node.id ? [act] : []));
-    for (let end = Date.now() + BACK_MS; ; await rest(20, NEVER))
+    for (let end = performance.now() + BACK_MS; ; await rest(20))
       try {
         await this.#gate.hold(node);
         await (await monitor.connectionTo(node.id)).batch([['PING']]);
@@ -397,10 +398,10 @@ export class Return {
         // Its image has no program through which we could reach it from inside.
         if (error instanceof NoRoute && error.how === 'unreachable' && !isUp(node))
           await this.#gate.open(node);
-        if (isLoading(error)) end = Date.now() + BACK_MS;
+        if (isLoading(error)) end = performance.now() + BACK_MS;
         else if ((await monitor.postMortem(node)) !== undefined) return;
         const isRefused = error instanceof ServerError && !isLoading(error);
-        if (!isRefused && Date.now() < end) continue;
+        if (!isRefused && performance.now() < end) continue;
         if (acts.length === 0) return;
         throw explained(text('{0} was started, but its role could not be set', node.name), error);
       }

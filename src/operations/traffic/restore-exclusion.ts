@@ -10,7 +10,7 @@ import { parseClientList } from '../../domain/model/parse/client-list';
 import { text } from '../../domain/model/text';
 import type { NodeConnection } from '../../redis/connection';
 import { timeLimits } from '../../time-limits';
-import { rest } from '../nodes/wait';
+import { rest } from '../../wait';
 import type { KeyRouter } from './key-router';
 
 /** A sender notices within a second that it should stop, unless its process stands still. ms */

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Check, Exchange } from '../../domain/model/checks';
 import { errorMessage, throwIfCancelled } from '../../domain/model/failure';
 import { configSignature } from '../../domain/model/parse/cluster-nodes';
@@ -10,6 +9,7 @@ import { keyInSlots } from '../../domain/model/slots/key-slot';
 import type { ClusterPeer, ClusterView } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { ServerError } from '../../redis/reply';
+import { poll } from '../../wait';
 import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
 import { Transcript } from './transcript';
 
@@ -30,23 +30,17 @@ export async function checkUntil(
   signal: AbortSignal,
   find: (transcript: Transcript) => Promise<CheckResult>,
 ): Promise<Check> {
-  const end = Date.now() + patienceMs;
-  for (;;) {
+  const look = async () => {
     throwIfCancelled(signal);
     const transcript = new Transcript();
     const found = await find(transcript).catch(
       (error: unknown): CheckResult => ({ passed: false, evidence: [errorMessage(error)] }),
     );
-    if (found.passed || Date.now() >= end) {
-      return {
-        what,
-        outcome: found.passed ? 'passed' : 'failed',
-        evidence: found.evidence,
-        exchanges: transcript.exchanges,
-      };
-    }
-    await sleep(25);
-  }
+    return { ...found, exchanges: transcript.exchanges };
+  };
+  const pace = { timeoutMs: patienceMs, everyMs: 25 };
+  const { passed, evidence, exchanges } = await poll(look, (found) => found.passed, pace);
+  return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
 }
 
 /** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */

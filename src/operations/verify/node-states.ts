@@ -10,11 +10,12 @@ import { containerOf } from '../../domain/model/topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../monitor/roles';
 import { isLoading, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';
+import { poll } from '../../wait';
 import { serverVersionOf } from '../images/inspect-image';
 import { runningImage } from '../images/running-image';
 import type { Remark } from '../nodes/remark';
 import { reportingWait } from '../nodes/report-wait';
-import { forEachLimit, NotYet, rest, waitUntil } from '../nodes/wait';
+import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 
 /**
  * Reads back the result of an action on nodes. That an engine accepted a request says little: it reports a container as
@@ -66,7 +67,7 @@ async function awaitReply(
   because: (cause: string) => void,
 ): Promise<Text | undefined> {
   const engine = await monitor.connect();
-  for (const end = Date.now() + WITHIN_MS; ; await rest(100, signal)) {
+  const look = async (): Promise<Text | undefined> => {
     const silence = await whySilent(monitor, node);
     if (silence === undefined) return undefined;
     because(silence);
@@ -81,9 +82,9 @@ async function awaitReply(
         next: untested ? text('{0} {1}', next, untested) : next,
       });
     }
-    if (Date.now() >= end)
-      return text('The container of {0} runs, but its server is not ready: {1}', node.name, silence);
-  }
+    return text('The container of {0} runs, but its server is not ready: {1}', node.name, silence);
+  };
+  return poll(look, (remark) => remark === undefined, { timeoutMs: WITHIN_MS, everyMs: 100, signal });
 }
 
 /** A rebuilt node runs what its tag means now. Other people's images are not started just to learn their version. */

@@ -5,8 +5,8 @@ import { render } from '../../../src/domain/model/text';
 import { containerOf, observedRole, topologyStructure } from '../../../src/domain/model/topology';
 import { promote } from '../../../src/operations/failover/promote';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { rest } from '../../../src/operations/nodes/wait';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { rest } from '../../../src/wait';
 import { Fixture, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 

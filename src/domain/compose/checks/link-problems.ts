@@ -186,7 +186,7 @@ function linkProblem(
   if (use && context.sentinels.length > 0 && isHandedOn() && isWrongHost(context, use))
     return wrongHostProblem(context, use);
   const mayBlock = addressing.doNamesBlock || mayFailLookup(context, member, target);
-  const blocks = mayBlock && destination?.kind === 'name';
+  const lookupMayStallServer = mayBlock && destination?.kind === 'name';
   const isMaster = member.node !== undefined && observedRole(member.node) === 'master';
   const connects = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
   if (connects && isMaster && context.hasOwnData(member, target))
@@ -204,10 +204,10 @@ function linkProblem(
         userAction('backUp'),
       ),
     };
-  if (connects && destination.kind !== 'assigned' && !blocks) return undefined;
+  if (connects && destination.kind !== 'assigned' && !lookupMayStallServer) return undefined;
   if (mayBeIntended(context, link)) return undefined;
-  const wrong = { ...common, ...wrongLink(context, link, target, blocks) };
-  return withCure(context, addressing, link, target, wrong, blocks);
+  const wrong = { ...common, ...wrongLink(context, link, target, lookupMayStallServer) };
+  return withCure(context, addressing, link, target, wrong, lookupMayStallServer);
 }
 
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
@@ -234,7 +234,7 @@ function withCure(
   link: WrittenLink,
   target: Member,
   wrong: Omit<Problem, 'changes'>,
-  blocks: boolean,
+  lookupMayStallServer: boolean,
 ): Problem {
   const { member, name, setting: written, destination } = link;
   const host = written?.values[0];
@@ -244,8 +244,8 @@ function withCure(
       changes: [],
       advice: text('It has data of its own, so repair the running servers first.'),
     };
-  const isRight = destination?.member === target;
-  if (!context.isLive && wrong.isUncertain && !isRight && !isEvidentMaster(context, link, target))
+  const pointsAtTarget = destination?.member === target;
+  if (!context.isLive && wrong.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
     return {
       ...wrong,
       changes: [],
@@ -257,19 +257,20 @@ function withCure(
       ),
     };
   const joinChanges =
-    isRight && destination.kind === 'apart' && host && !isAddress(host.value)
+    pointsAtTarget && destination.kind === 'apart' && host && !isAddress(host.value)
       ? addressing.joinNetwork(member, target)
       : undefined;
   // A server that saves its state would write the address again.
   const network = sharedNetworks(context, member, target)[0]?.name ?? '';
-  const fixed =
-    isRight && destination.kind === 'assigned' && addressing.keepsAddresses
+  const addressAssignment =
+    pointsAtTarget && destination.kind === 'assigned' && addressing.keepsAddresses
       ? addressing.assignFixedAddress(target, network)
       : undefined;
-  const isFixable = fixed?.host === host?.value || fixed?.changes.some(({ isForUser }) => isForUser);
+  const fixedAddressCures =
+    addressAssignment?.host === host?.value || addressAssignment?.changes.some(({ isForUser }) => isForUser);
   const changes =
     joinChanges ??
-    (isFixable ? fixed?.changes : undefined) ??
+    (fixedAddressCures ? addressAssignment?.changes : undefined) ??
     pointAt(addressing, link, target, context.isLive || wrong.rule === 'hostname-lookup');
   return {
     ...wrong,
@@ -278,7 +279,7 @@ function withCure(
       context.isLive || isOnlyMaster(context, link, target)
         ? undefined
         : text('Check that {0} is the master that you mean.', nameOf(target)),
-    ...(blocks && { causes: ['slow-lookups', 'unresolved-name'] }),
+    ...(lookupMayStallServer && { causes: ['slow-lookups', 'unresolved-name'] }),
     advice:
       changes.length > 0
         ? undefined
@@ -352,7 +353,7 @@ function wrongLink(
   context: CheckContext,
   { member, setting: written, address, destination }: WrittenLink,
   target: Member,
-  blocks: boolean,
+  lookupMayStallServer: boolean,
 ): LinkFault {
   const name = nameOf(target);
   if (!written && member.start.isSentinel)
@@ -390,7 +391,7 @@ function wrongLink(
           name,
         ),
     };
-  if (blocks) return blockingLookup(context, member, name);
+  if (lookupMayStallServer) return blockingLookup(context, member, name);
   if (destination.kind === 'apart')
     return {
       rule: 'no-shared-network',

@@ -80,7 +80,7 @@ export interface NodeEvidence {
   readonly lookup?: LookupEvidence | undefined;
   /** Sentinels of other topologies that this one is mixed up with. */
   readonly foreignSentinels?: readonly ForeignSentinel[];
-  /** Those of the commands for failovers that it does not know. */
+  /** Commands that a failover needs and that the server does not know, for example because they were renamed. */
   readonly missingCommands?: readonly string[] | undefined;
   /** The modules that are not part of the server itself, sorted by name. */
   readonly loadedModules?: readonly string[] | undefined;

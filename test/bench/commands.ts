@@ -17,6 +17,10 @@ const MAX_MB = 200;
  * bash, docker and redis-cli. Filters are `goals`, `untuned`, and any shape, number of nodes, data, image or job, as in
  * `commands sentinel large redis:8.0 restart`. COMMANDS_BENCH_MAIN names the main.js of another build, and
  * COMMANDS_BENCH_SCALE multiplies all data but the small.
+ *
+ * The job by hand uses append-only files, works in parallel and synchronizes without delay, but has no sentinels and no
+ * checks, and restarts node by node. Each clock runs until all replicas are in sync, and for imports and restores until
+ * the append-only files are written. Then key counts and up to 50 samples are checked on every node.
  */
 export async function run(say: Say): Promise<BenchResult> {
   const scenarios = choose(process.argv.slice(3));

@@ -18,7 +18,10 @@ const VARIANTS: Readonly<Record<string, Extras>> = {
   'and five spare ports': { ...OF_EVERY_NODE, holderPorts: 11 },
 };
 
-/** What each option of our containers costs the engine, without any code of ours. */
+/**
+ * What each option of our containers costs the engine, without any code of ours. The network keeps addresses stable across
+ * restarts, the uploads keep passwords out of arguments, and the spare ports let users add nodes.
+ */
 export async function run(): Promise<BenchResult> {
   const docker = new Dockerode();
   const samples: { variant: string; startMs: number; removeMs: number }[] = [];

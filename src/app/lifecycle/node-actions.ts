@@ -9,7 +9,6 @@ import type { EngineMonitor } from '../../monitor/engine-monitor';
 import {
   killNodes,
   pauseNodes,
-  type Remark,
   restartNodes,
   type StopOptions,
   startNodes,
@@ -17,6 +16,7 @@ import {
   toRebuild,
   unpauseNodes,
 } from '../../operations/lifecycle/lifecycle';
+import type { Remark } from '../../operations/nodes/remark';
 import {
   type Confirmation,
   confirmKilled,
@@ -28,9 +28,6 @@ import {
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
 import { resumeLeftSentinels } from './left-behind';
-
-export { deletedByStopping, type StopOptions } from '../../operations/lifecycle/lifecycle';
-export { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';
 
 export interface ChosenNode {
   readonly node: NodeSnapshot;

@@ -2,13 +2,9 @@ import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import {
-  deletedByStopping,
-  lossByRestarting,
-  lossByStopping,
-  type NodeActionName,
-  type StopOptions,
-} from './node-actions';
+import { deletedByStopping, type StopOptions } from '../../operations/lifecycle/lifecycle';
+import { lossByRestarting, lossByStopping } from '../../operations/newest-copy/before-stop';
+import type { NodeActionName } from './node-actions';
 
 /** What an action on nodes does that the user may not expect. */
 export interface Consequences extends StopOptions {

@@ -12,6 +12,7 @@ import { assertHolder, stopIdleHolder } from '../../docker/networks/shared-netwo
 import { forgetEndedAbsences } from '../../docker/records/absence-records';
 import { forgetStopRecords } from '../../docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../docker/records/stopped-topologies';
+import { errorMessage, Failure } from '../../domain/model/failure';
 import { refuseLoss } from '../../domain/model/loss';
 import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { afterChanges } from '../../domain/model/partly-done';
@@ -39,7 +40,7 @@ import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { discardSyncSnapshots } from '../snapshots/sync-snapshot';
 import { assertStoppable, type Server } from '../take-down/assert-stoppable';
-import { bringBack } from '../take-down/bring-back';
+import { bringBack, readReturns, runReturns, type Start } from '../take-down/bring-back';
 import { finishOpenSlots } from '../take-down/finish-open-slots';
 import { freeze } from '../take-down/freeze';
 import { endIsolation } from '../take-down/isolation';
@@ -52,8 +53,6 @@ const AT_A_TIME = 3;
 
 /** How many containers stop side by side. More could keep a small machine too busy to check the masters in time. */
 const WAVE = 16;
-
-export type { Remark };
 
 type Act = (engine: Engine, containerId: string, signal: AbortSignal) => Promise<void>;
 
@@ -122,12 +121,14 @@ export async function startNodes(
     await each(monitor, ids, own, (name) => text('Starting {0}', name), startServer);
     started.push(...ids);
   };
-  const remarks = await bringBack(monitor, stopped, operation, start, options).catch((error: unknown) => {
-    throw afterChanges(error, [
-      ...rebuilt,
-      ...already(monitor, started, (names) => text('Already started: {0}.', names)),
-    ]);
-  });
+  const remarks = await bringBackLocking(monitor, stopped, operation, start, options).catch(
+    (error: unknown) => {
+      throw afterChanges(error, [
+        ...rebuilt,
+        ...already(monitor, started, (names) => text('Already started: {0}.', names)),
+      ]);
+    },
+  );
   const discovered = topologiesOf(monitor, stopped).filter(({ origin }) => origin === 'discovered');
   if (discovered.length === 0) return remarks;
   await forgetMembers(await monitor.connect());
@@ -138,18 +139,50 @@ export async function startNodes(
 }
 
 /**
+ * For an operation that may have no lock yet. It looks without one, and takes it only to change other nodes than these.
+ * Under the lock it looks again, since any other operation may have run in between.
+ * @throws LossRefused, Failure, Cancelled
+ */
+async function bringBackLocking(
+  monitor: NodeControl,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+  start: Start,
+  options: StartOptions = {},
+): Promise<Remark[]> {
+  const { withLock } = operation;
+  if (!withLock) return bringBack(monitor, nodeIds, operation, start, options);
+  const returns = await readReturns(monitor, nodeIds, operation, options);
+  let hasLock = false;
+  const underLock = async (locked: OperationContext): Promise<Remark[]> => {
+    hasLock = true;
+    await monitor.relist();
+    return bringBack(monitor, nodeIds, locked, start, options);
+  };
+  try {
+    for (const one of returns) if (await one.wantsLock()) return await withLock(underLock);
+  } catch (error) {
+    // A master that has crashed during another operation must still be able to start.
+    if (hasLock || !(error instanceof Failure)) throw error;
+    monitor.log.warn(`starting without a hold on the sentinels: ${errorMessage(error)}`);
+  }
+  for (const one of returns) if (await one.needsLock()) return withLock(underLock);
+  return runReturns(monitor, returns, nodeIds, operation, start);
+}
+
+/**
  * The topologies whose missing parts have to be there before these nodes start. If a master is down, that includes
  * nodes that stay stopped: their volumes may hold the newest data.
  */
 export function toRebuild({ store }: TopologyReader, nodeIds: readonly string[]): TopologySnapshot[] {
-  const isWanted = ({ id }: NodeSnapshot) => nodeIds.includes(id);
+  const isToStart = ({ id }: NodeSnapshot) => nodeIds.includes(id);
   return store.topologies.filter((topology) => {
     const { nodes, missing, state } = topology;
     if (!missing) return false;
-    if (missing.nodes.some(isWanted)) return true;
+    if (missing.nodes.some(isToStart)) return true;
     const isDown =
       !dataNodes(topology).some(isUp) || topologyStructure(topology).shards.some(({ master }) => !master);
-    return nodes.some(isWanted) && (missing.network || missing.holder || (isDown && state === 'complete'));
+    return nodes.some(isToStart) && (missing.network || missing.holder || (isDown && state === 'complete'));
   });
 }
 
@@ -447,7 +480,7 @@ export function unpauseNodes(
     await each(monitor, ids, own, (name) => text('Unpausing {0}', name), wake);
     unpaused.push(...ids);
   };
-  return bringBack(monitor, nodeIds, operation, unpause).catch((error: unknown) => {
+  return bringBackLocking(monitor, nodeIds, operation, unpause).catch((error: unknown) => {
     throw afterChanges(
       error,
       already(monitor, unpaused, (names) => text('Already unpaused: {0}.', names)),

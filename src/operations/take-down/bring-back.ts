@@ -1,5 +1,5 @@
 import { readTakeDownRecords } from '../../docker/records/take-down-records';
-import { errorMessage, Failure } from '../../domain/model/failure';
+import { errorMessage } from '../../domain/model/failure';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeControl } from '../../monitor/roles';
 import type { StartOptions } from '../newest-copy/plan-starts';
@@ -8,12 +8,12 @@ import { settleAll } from '../nodes/wait';
 import { BACK_MS, Return } from './topology-return';
 
 /** Starts, unpauses or reconnects the containers of some nodes. A paused one may have been ended meanwhile. */
-type Start = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
+export type Start = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
 
 /**
  * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable again. It
- * follows the steps of domain/topologies/newest-copy, and lets no client write to a node before that has its role. If the
- * operation has no lock yet, it takes one only to change other nodes than these.
+ * follows the steps of domain/topologies/newest-copy, and lets no client write to a node before that has its role. The
+ * caller has the topology's lock; one that has none yet uses the two steps below.
  * @throws LossRefused, Failure, Cancelled
  */
 export async function bringBack(
@@ -23,45 +23,38 @@ export async function bringBack(
   start: Start,
   options: StartOptions = {},
 ): Promise<Remark[]> {
+  const returns = await readReturns(monitor, nodeIds, operation, options);
+  return runReturns(monitor, returns, nodeIds, operation, start);
+}
+
+/** One for each topology of these nodes, with what was recorded when they went down. @throws Failure */
+export async function readReturns(
+  monitor: NodeControl,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+  options: StartOptions,
+): Promise<Return[]> {
   const engine = await monitor.connect();
   const topologies = monitor.store.topologies.filter(({ nodes }) =>
     nodes.some(({ id }) => nodeIds.includes(id)),
   );
-  const returns = await settleAll(
-    topologies.map(
-      async (one) =>
-        new Return(
-          monitor,
-          one,
-          nodeIds,
-          await readTakeDownRecords(
-            engine,
-            one.id,
-            one.nodes.flatMap(({ container }) => container?.id ?? []),
-          ),
-          operation,
-          options,
-        ),
-    ),
+  return settleAll(
+    topologies.map(async (one) => {
+      const containers = one.nodes.flatMap(({ container }) => container?.id ?? []);
+      const records = await readTakeDownRecords(engine, one.id, containers);
+      return new Return(monitor, one, nodeIds, records, operation, options);
+    }),
   );
-  const { withLock } = operation;
-  if (withLock) {
-    let hasLock = false;
-    const again = (): Promise<Remark[]> =>
-      withLock(async (locked) => {
-        hasLock = true;
-        await monitor.relist();
-        return bringBack(monitor, nodeIds, locked, start, options);
-      });
-    try {
-      for (const one of returns) if (await one.wantsLock()) return await again();
-    } catch (error) {
-      // A master that has crashed during another operation must still be able to start.
-      if (hasLock || !(error instanceof Failure)) throw error;
-      monitor.log.warn(`starting without a hold on the sentinels: ${errorMessage(error)}`);
-    }
-    for (const one of returns) if (await one.needsLock()) return again();
-  }
+}
+
+/** Without the lock, each return must have answered `needsLock` with false, which plans it. @throws LossRefused, Failure, Cancelled */
+export async function runReturns(
+  monitor: NodeControl,
+  returns: readonly Return[],
+  nodeIds: readonly string[],
+  operation: OperationContext,
+  start: Start,
+): Promise<Remark[]> {
   const startAll = async (ids: readonly string[]): Promise<void> => {
     if (ids.length === 0) return;
     for (const one of returns) await one.beforeStart(ids);
@@ -72,7 +65,7 @@ export async function bringBack(
   const end = async (waitMs: number): Promise<Remark[]> =>
     (await settleAll(returns.map((one) => one.end(waitMs)))).flat();
   try {
-    if (!withLock) for (const one of returns) await one.plan();
+    if (!operation.withLock) for (const one of returns) await one.plan();
     for (const one of returns) await one.prepare();
     const first = returns.flatMap((one) => one.first);
     await startAll(first);

@@ -19,7 +19,7 @@ test.each([
       {
         files: { kind: 'rdb', path: '', parts: [], content: 'unknown', changedAt: 1000, bytes: 1, position },
         history: { ...NO_HISTORY, reaches: [endOf('x')], endsAt: [endOf('x')] },
-        note: undefined,
+        stopRecord: undefined,
       },
     );
     const replica = { ...UNKNOWN_COPY, reaches: [at('x', 300)], endsAt: [endOf('x')] };

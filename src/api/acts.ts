@@ -1,10 +1,10 @@
 import type { Application } from '../app/application';
+import { proposeApply } from '../app/apply/apply';
 import { changeRequest, plainApplied } from '../app/apply/requested-changes';
 import { seedOf } from '../app/backup/seed';
 import { diagnoseTopology } from '../app/findings/diagnose';
 import { loadedTopology } from '../app/loaded-topology';
 import { plainFailover, plainFinding, plainRepair, plainReshard, plainTopology } from '../app/plain-topology';
-import { proposeApply } from '../app/proposals/apply';
 import { proposeFailover } from '../app/proposals/failover';
 import { proposeReshard } from '../app/proposals/reshard';
 import { proposeCreation, proposeRemoval } from '../app/proposals/topology';

@@ -3,14 +3,9 @@ import type { Application } from '../../src/app/application';
 import { createBackup, restoreBackup } from '../../src/app/backup/backup';
 import { planPossibleDrill, runDrill } from '../../src/app/drill/drill';
 import { failOver, failoverOutcome, promoteReplica } from '../../src/app/failover/failover';
-import {
-  actOnNodes,
-  lossByRestarting,
-  lossByStopping,
-  type NodeActionName,
-} from '../../src/app/lifecycle/node-actions';
+import { actOnNodes, type NodeActionName } from '../../src/app/lifecycle/node-actions';
 import { moveSlots } from '../../src/app/migration/migration';
-import { addNodes, planAddition, removeNode } from '../../src/app/scaling/scaling';
+import { growTopology, shrinkTopology } from '../../src/app/scaling/scaling';
 import { listBackups } from '../../src/docker/volumes/volumes';
 import { possibleFaults } from '../../src/domain/clients/drill/plan-drill';
 import { Failure } from '../../src/domain/model/failure';
@@ -23,6 +18,8 @@ import { promotions } from '../../src/domain/topologies/failover/plan-failover';
 import { type MigrationRequest, planMoves } from '../../src/domain/topologies/migration/plan-migration';
 import type { AdditionRequest } from '../../src/domain/topologies/scaling/plan-addition';
 import { planRemoval } from '../../src/domain/topologies/scaling/plan-removal';
+import { lossByRestarting, lossByStopping } from '../../src/operations/newest-copy/before-stop';
+import { prepareAddition } from '../../src/operations/scaling/add-nodes';
 import { pickOne } from '../lab/random';
 import type { OperationKind } from './plan-round';
 
@@ -90,8 +87,8 @@ export const OPERATIONS: Readonly<
     if (dataNodes(topology).length >= LARGEST) return 'it is large enough';
     const request = addition(window, topology);
     window.chose(request.kind);
-    const plan = await planAddition(window.app, topology, request);
-    return render(await addNodes(window.app, topology, plan, window.operation));
+    const plan = await prepareAddition(window.app.monitor, topology.id, request);
+    return render(await growTopology(window.app, topology, plan, window.operation));
   },
 
   async remove(window, topology) {
@@ -100,7 +97,7 @@ export const OPERATIONS: Readonly<
     if (removal.kind === 'cannot') throw new Failure(removal.why);
     const plan = one(window, removal.plans, ({ way }) => way);
     window.takes(topology.nodes.filter(({ id }) => plan.leavers.some((leaver) => leaver.id === id)));
-    return render(await removeNode(window.app, topology, plan, window.operation));
+    return render(await shrinkTopology(window.app, topology, plan, window.operation));
   },
 
   async restart(window, topology) {

@@ -3,7 +3,7 @@ import type { Application } from '../../src/app/application';
 import { undoInterruptedDrill } from '../../src/app/drill/drill';
 import { actOnNodes } from '../../src/app/lifecycle/node-actions';
 import { planRepair } from '../../src/app/repair/plan-repairs';
-import { finishAddition, removeAddition } from '../../src/app/scaling/scaling';
+import { discardAddition, resumeAddition } from '../../src/app/scaling/scaling';
 import { exitReport } from '../../src/docker/containers/logs';
 import { errorMessage } from '../../src/domain/model/failure';
 import { sentinelViews } from '../../src/domain/model/health/node-health';
@@ -124,10 +124,10 @@ async function finishOrRemove(
 ): Promise<string> {
   const { name, addition } = joining;
   try {
-    await finishAddition(app, topology, joining, work());
+    await resumeAddition(app, topology, joining, work());
     return `finished adding ${name}`;
   } catch (error) {
-    await removeAddition(app, topology, addition, work());
+    await discardAddition(app, topology, addition, work());
     return `removed ${name}: ${errorMessage(error)}`;
   }
 }

@@ -5,8 +5,8 @@ import { type Applied, type Difference, describeDifference } from '../../domain/
 import type { ApplyRequest } from '../../domain/topologies/apply/wanted-spec';
 import type { TopologyFields } from '../../domain/topologies/topology-file/topology-fields';
 import type { Application } from '../application';
-import { readDifferences } from '../proposals/apply';
 import { queryTopology } from '../topologies';
+import { readDifferences } from './apply';
 
 // What the editor, the command line, the library, the API and the tools share when they apply changes.
 

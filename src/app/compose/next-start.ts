@@ -7,7 +7,7 @@ import type { Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import type { Application } from '../application';
-import { findProjects } from './project-containers';
+import { projectsOnEngine } from './project-containers';
 
 /**
  * What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. Changes
@@ -25,7 +25,7 @@ export async function nextStartOf(
   let files: readonly string[] = [];
   try {
     const engine = await monitor.connect();
-    const found = await findProjects(engine, examination.topology);
+    const found = await projectsOnEngine(engine, examination.topology);
     files = found.projects.flatMap((project) => project.files);
     if (files.length === 0) return undefined;
     if (!engine.local)

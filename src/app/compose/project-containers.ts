@@ -30,7 +30,7 @@ export interface Projects {
 }
 
 /** The Compose projects to which a topology's nodes belong, as far as they name their files. @throws Failure */
-export async function findProjects(engine: Engine, { nodes }: TopologySnapshot): Promise<Projects> {
+export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapshot): Promise<Projects> {
   const rows = (await listAllContainers(engine)).filter(
     ({ rawLabels }) => rawLabels[`${LABEL}.config_files`],
   );

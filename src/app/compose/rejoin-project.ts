@@ -4,7 +4,7 @@ import { readSetup } from '../../domain/compose/setup';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import type { Application } from '../application';
 import { containersOf } from '../discovery/name-members';
-import { findProjects } from './project-containers';
+import { projectsOnEngine } from './project-containers';
 import { ProjectFiles } from './project-files';
 
 /**
@@ -21,7 +21,7 @@ export async function rejoinProject(
   const engine = await monitor.connect();
   if (!engine.local) return false;
   const nodes = parts.flatMap((part) => part.nodes);
-  const { projects, containers } = await findProjects(engine, { ...parts[0], nodes });
+  const { projects, containers } = await projectsOnEngine(engine, { ...parts[0], nodes });
   if (projects.length !== 1 || projects[0]?.name !== name) return false;
   const machine = new ProjectFiles(projects, log);
   const setup = readSetup({ projects, containers, machine, nodes, resolved: [] });

@@ -10,8 +10,6 @@ import { ProjectFiles } from '../compose/project-files';
 import { defaultProject, type ProjectChoice } from './project-choice';
 import { isComposeName, partsOf, projectOfFile, readable, seemsToHaveTopology } from './project-of-file';
 
-export { isComposeName, projectOfFile };
-
 /** All paths are absolute. */
 export interface Selection {
   /** Files and folders. */

@@ -26,7 +26,7 @@ import { checkRepair, type Sequel } from '../../operations/repair/check-repair';
 import { type ChangedFiles, changedSince, readMountedFiles } from '../../operations/repair/mounted-files';
 import { prepareRepair, runRepair } from '../../operations/repair/run-repair';
 import type { Application } from '../application';
-import { proposeApply } from '../proposals/apply';
+import { proposeApply } from '../apply/apply';
 import { runOperation } from '../run-operation';
 import {
   choiceRemarks,

@@ -15,7 +15,7 @@ import { serverVersionOf } from '../../operations/images/inspect-image';
 import type { Application } from '../application';
 import { specToExport } from '../export/export';
 import { queryTopology } from '../topologies';
-import { verifyTopology } from '../verify/verify';
+import { verifyAndDiagnose } from '../verify/verify';
 import type { Document } from './document';
 import type { ReadNode } from './explained-config';
 import { readNode } from './node-report';
@@ -41,7 +41,7 @@ export async function reportTopology(
   writes: boolean,
   operation: OperationContext,
 ): Promise<{ readonly document: Document; readonly passed: boolean }> {
-  const { checks, conditions } = await verifyTopology(app, topology, writes, operation);
+  const { checks, conditions } = await verifyAndDiagnose(app, topology, writes, operation);
   const setup = await readSetup(app, topology.id, operation);
   // Storing the verification's entry also fetches what other windows and commands have recorded.
   await app.sessions.of(topology.id)?.flush();

@@ -5,8 +5,8 @@ import { text } from '../../domain/model/text';
 import { CannotChangeInPlace } from '../../domain/topologies/apply/apply-plan';
 import { wantedSpec } from '../../domain/topologies/apply/wanted-spec';
 import { specToRepeat } from '../../domain/topologies/export/current-spec';
+import { proposeApply } from '../apply/apply';
 import { changeRequest } from '../apply/requested-changes';
-import { proposeApply } from '../proposals/apply';
 import { proposeClone } from '../proposals/clone';
 import { type AssistantTool, changingTool } from './tool';
 

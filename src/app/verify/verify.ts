@@ -4,7 +4,7 @@ import type { FailoverCondition } from '../../domain/model/rules/examination';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { isRestoring, lockedOut } from '../../operations/lockout/admit-clients';
-import { verifyTopology as runChecks } from '../../operations/verify/verify-topology';
+import { verifyTopology } from '../../operations/verify/verify-topology';
 import type { Application } from '../application';
 import { diagnoseTopology } from '../findings/diagnose';
 
@@ -18,14 +18,14 @@ export interface Verification {
  * @param writes whether test keys may be written
  * @throws Failure, Cancelled
  */
-export async function verifyTopology(
+export async function verifyAndDiagnose(
   app: Application,
   topology: TopologySnapshot,
   writes: boolean,
   operation: OperationContext,
 ): Promise<Verification> {
   const isLockedOut = await isRestoring(app.monitor, topology.id);
-  const working = await runChecks(app.monitor, topology.id, operation, writes && !isLockedOut);
+  const working = await verifyTopology(app.monitor, topology.id, operation, writes && !isLockedOut);
   if (isLockedOut) working.push({ what: lockedOut(topology.name), outcome: 'failed', evidence: [] });
   const restore = app.monitor.store.get(topology.id)?.unfinishedRestore;
   if (restore && !restore.isDataWhole && !isLockedOut) {

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { proposeApply } from '../../app/apply/apply';
 import {
   changeRequest,
   fileRequest,
@@ -8,7 +9,6 @@ import {
 } from '../../app/apply/requested-changes';
 import { assertFreePorts, type PortNeeds, portNeeds } from '../../app/create/wanted-ports';
 import { plainTopology } from '../../app/plain-topology';
-import { proposeApply } from '../../app/proposals/apply';
 import { proposeClone } from '../../app/proposals/clone';
 import { queryTopology } from '../../app/topologies';
 import { loadTopologyFile } from '../../app/topology-file/load-topology-file';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { plainConditions, plainFinding, plainRepair } from '../../app/plain-topology';
 import { guessedEdits, planRepairs, type RepairPreview, shownSteps } from '../../app/repair/plan-repairs';
 import { type RepairResult, repairTopology } from '../../app/repair/repair';
-import { verifyTopology } from '../../app/verify/verify';
+import { verifyAndDiagnose } from '../../app/verify/verify';
 import { leftByRepair } from '../../domain/model/conditions';
 import type { Finding } from '../../domain/model/rules/rule';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
@@ -82,7 +82,7 @@ async function verify(
   topology: TopologySnapshot,
   writes: boolean,
 ): Promise<boolean> {
-  const { checks, conditions } = await verifyTopology(app, topology, writes, operation);
+  const { checks, conditions } = await verifyAndDiagnose(app, topology, writes, operation);
   const passed = checks.every(({ outcome }) => outcome !== 'failed');
   const lines = checks.flatMap(({ what, outcome, evidence }) =>
     outcome === 'passed'

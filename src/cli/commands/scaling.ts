@@ -5,7 +5,7 @@ import {
   proposeAddition,
   proposeNodeRemovals,
   type RemovalProposal,
-} from '../../app/proposals/scaling';
+} from '../../app/scaling/scaling';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';

@@ -1,4 +1,5 @@
 import type { ClosableApplication } from '../../app/application';
+import { proposeApply } from '../../app/apply/apply';
 import { changeRequest, plainApplied } from '../../app/apply/requested-changes';
 import { deleteBackups } from '../../app/backup/backup';
 import { seedOf } from '../../app/backup/seed';
@@ -17,7 +18,6 @@ import {
   type OpenEndpoint,
   openEndpoint,
 } from '../../app/programs/master-endpoint';
-import { proposeApply } from '../../app/proposals/apply';
 import { proposeDrill } from '../../app/proposals/drill';
 import { proposeFailover } from '../../app/proposals/failover';
 import { proposeNodeAction } from '../../app/proposals/nodes';

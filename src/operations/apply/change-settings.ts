@@ -14,7 +14,7 @@ import { infoOf } from '../keys/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { readConfig, readMonitorOptions } from './read-running';
+import { readMonitorOptions, readRunningConfig } from './read-running';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}
@@ -49,7 +49,7 @@ export async function configureDataNodes(
   await allOrNone(
     [...nodes.filter((node) => !masters.includes(node)), ...masters],
     rounds.filter(({ size }) => size > 0),
-    ({ connection }) => readConfig(connection, [...values.keys()]),
+    ({ connection }) => readRunningConfig(connection, [...values.keys()]),
     writeConfig,
     operation,
   );
@@ -57,7 +57,7 @@ export async function configureDataNodes(
 }
 
 /** Sets options of a monitored master on all sentinels, or on none. @throws SettingsRestored, Failure, Cancelled */
-export function configureSentinels(
+export function changeSentinelSettings(
   sentinels: readonly NodeHandle[],
   masterName: string,
   values: Values,
@@ -124,7 +124,7 @@ async function allOrNone(
 }
 
 const writeConfig: Write = async (node, values, operation) => {
-  const now = await readConfig(node.connection, ['maxmemory', 'appendonly', 'save']);
+  const now = await readRunningConfig(node.connection, ['maxmemory', 'appendonly', 'save']);
   const commands = (names: readonly string[]): string[][] =>
     names.filter((name) => values.has(name)).map((name) => ['CONFIG', 'SET', name, values.get(name) ?? '']);
   const others = [...values.keys()].filter((name) => !now.has(name));

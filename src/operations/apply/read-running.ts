@@ -16,7 +16,10 @@ import { readMemory } from '../nodes/read-memory';
 import { settleAll } from '../nodes/wait';
 
 /** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
-export async function readConfig(connection: NodeConnection, names: readonly string[]): Promise<Values> {
+export async function readRunningConfig(
+  connection: NodeConnection,
+  names: readonly string[],
+): Promise<Values> {
   if (names.length === 0) return new Map();
   const replies = await connection.batch(names.map((name) => ['CONFIG', 'GET', name]));
   for (const reply of replies) if (reply instanceof ServerError) throw reply;
@@ -38,7 +41,7 @@ export async function readRunning(
   const names = settings.map(({ name }) => name);
   const unreported = settings.filter(({ value }) => value === undefined);
   const ofData = async ({ name, connection, containerId }: NodeHandle): Promise<NodeSettings> => {
-    const values = new Map(await readConfig(connection, names));
+    const values = new Map(await readRunningConfig(connection, names));
     const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
     for (const setting of unreported) values.set(setting.name, valueIn(setting.name, String(file ?? '')));
     return { name, values };

@@ -45,7 +45,7 @@ import { removeSpareNodes } from '../scaling/remove-node';
 import { removeUnkeptSnapshots } from '../snapshots/sync-snapshot';
 import { checkTopology } from '../verify/verify-topology';
 import { ChangeRecord } from './change-record';
-import { configureDataNodes, configureSentinels, SettingsRestored } from './change-settings';
+import { changeSentinelSettings, configureDataNodes, SettingsRestored } from './change-settings';
 import { additionOf } from './check-size';
 import { onceSlotsRest } from './prepare-apply';
 import { readRunning } from './read-running';
@@ -140,7 +140,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
     }
     case 'configureSentinels': {
       const sentinels = (await allNodes(run)).filter((node) => !isData(node));
-      await configureSentinels(sentinels, monitoredName(plan.topology), step.values, operation);
+      await changeSentinelSettings(sentinels, monitoredName(plan.topology), step.values, operation);
       return [];
     }
     case 'announce':

@@ -17,7 +17,7 @@ import { runningImage } from '../images/running-image';
 import { explained } from '../nodes/node-handle';
 import { asBytes } from '../servers/node-config';
 import { OVERRIDDEN, TrialExited, withTrialServer } from '../servers/trial-server';
-import { readConfig } from './read-running';
+import { readRunningConfig } from './read-running';
 
 /**
  * Starts a temporary server with a spec's lines for some directives. It knows what no table of ours could for every
@@ -75,7 +75,7 @@ async function examine(
   if (name === 'loglevel')
     await connection.run(['CONFIG', 'SET', name, valueIn(name, lines.slice(-1)) || 'notice']);
   else if (OVERRIDDEN.includes(name)) return { name, lines, value: undefined, isLive: false };
-  const value = (await readConfig(connection, [name])).get(name);
+  const value = (await readRunningConfig(connection, [name])).get(name);
   const [reply] = value === undefined ? [] : await connection.batch([['CONFIG', 'SET', name, value]]);
   return { name, lines, value, isLive: value !== undefined && !(reply instanceof ServerError) };
 }

@@ -1,6 +1,6 @@
 import { window } from 'vscode';
 import { type Question, without } from '../../app/proposals/proposal';
-import type { NamedAddition } from '../../app/proposals/scaling';
+import type { NamedAddition } from '../../app/scaling/scaling';
 import { Cancelled, Failure } from '../../domain/model/failure';
 import { formatSlots } from '../../domain/model/slot-ranges';
 import type { TopologySnapshot } from '../../domain/model/snapshot';

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { proposeApply } from '../../../src/app/proposals/apply';
+import { proposeApply } from '../../../src/app/apply/apply';
 import { queryTopology } from '../../../src/app/topologies';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { NEVER } from '../../../src/domain/model/operation-context';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { readDifferences } from '../../../src/app/proposals/apply';
+import { readDifferences } from '../../../src/app/apply/apply';
 import { LossRefused } from '../../../src/domain/model/loss';
 import { render } from '../../../src/domain/model/text';
 import { CannotChangeInPlace } from '../../../src/domain/topologies/apply/apply-plan';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { readDifferences } from '../../../src/app/proposals/apply';
+import { readDifferences } from '../../../src/app/apply/apply';
 import { proposeClone } from '../../../src/app/proposals/clone';
 import { readFile } from '../../../src/docker/files/files';
 import { render, type Text } from '../../../src/domain/model/text';

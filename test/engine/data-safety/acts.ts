@@ -4,7 +4,7 @@ import { planPossibleDrill, runDrill } from '../../../src/app/drill/drill';
 import { failOver, promoteReplica } from '../../../src/app/failover/failover';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import { moveSlots, undoMigration } from '../../../src/app/migration/migration';
-import { addNodes, planAddition, removeNode } from '../../../src/app/scaling/scaling';
+import { growTopology, shrinkTopology } from '../../../src/app/scaling/scaling';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { Cancelled } from '../../../src/domain/model/failure';
 import type { OperationContext } from '../../../src/domain/model/operation-context';
@@ -15,6 +15,7 @@ import { promotions, shardFor } from '../../../src/domain/topologies/failover/pl
 import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
+import { prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { node, work } from '../../fixtures/fixture';
 import { agreed } from '../../fixtures/repairer';
 import { headOf, replicasOf } from '../../fixtures/shards';
@@ -68,7 +69,7 @@ export const ACTS = {
     const removal = planRemoval(t, headOf(t).id);
     const plan = removal.kind === 'cannot' ? undefined : removal.plans.at(-1);
     if (!plan) throw new Error('it cannot be removed');
-    return removeNode(app, t, plan, operation);
+    return shrinkTopology(app, t, plan, operation);
   },
   'takes slots back': async (app, t, operation) => {
     const [from, to] = [master(t, 0), master(t, 1)];
@@ -101,13 +102,13 @@ export const ACTS = {
     return repair(app, t, { kind: 'repoint', replicas: [second.id], master: headOf(t).id }, operation);
   },
   'loses a replica that was half added': async (app, t, operation) => {
-    const plan = await planAddition(app, t, { kind: 'replica', of: headOf(t).id });
+    const plan = await prepareAddition(app.monitor, t.id, { kind: 'replica', of: headOf(t).id });
     const { signal, step } = work((told, cancel) => / synchronizes with /.test(told) && cancel());
     const both = (what: Text) => {
       step(what);
       operation.step(what);
     };
-    await addNodes(app, t, plan, { signal, step: both }).catch((error: unknown) => {
+    await growTopology(app, t, plan, { signal, step: both }).catch((error: unknown) => {
       if (!(error instanceof Cancelled)) throw error;
     });
   },

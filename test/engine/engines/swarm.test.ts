@@ -8,7 +8,7 @@ import type { Application } from '../../../src/app/application';
 import { removeTopology as removeInAnyCase } from '../../../src/app/create/create';
 import { blueprintNow } from '../../../src/app/export/export';
 import { TopologyLocks } from '../../../src/app/locks/topology-locks';
-import { addNodes, planAddition, removeNode } from '../../../src/app/scaling/scaling';
+import { growTopology, shrinkTopology } from '../../../src/app/scaling/scaling';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
 import { takeLease } from '../../../src/docker/leases/lease';
 import { listLeaseVolumes } from '../../../src/docker/volumes/volumes';
@@ -29,6 +29,7 @@ import { runFailover } from '../../../src/operations/failover/run-failover';
 import { moveSlots } from '../../../src/operations/migration/move-slots';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
 import { PartlyRemoved, removeTopology } from '../../../src/operations/removal/remove-topology';
+import { prepareAddition } from '../../../src/operations/scaling/add-nodes';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
@@ -119,9 +120,9 @@ test('a firewall that blocks the network between machines is named, and nothing 
   const reopen = await swarm.machines[2]?.closePort(4789);
   onTestFinished(() => reopen?.());
   const blocked = /^Containers on machine-\d cannot reach those on machine-\d: 10\.[\d.:]+ no response$/;
-  const addition = await planAddition(app, made, { kind: 'replica', of: master(made, 0).id });
+  const addition = await prepareAddition(app.monitor, made.id, { kind: 'replica', of: master(made, 0).id });
   await Promise.all([
-    expect(addNodes(app, made, addition, work())).rejects.toThrow(blocked),
+    expect(growTopology(app, made, addition, work())).rejects.toThrow(blocked),
     expect(fixture.create(await fixture.spec('replication', IMAGE))).rejects.toThrow(blocked),
   ]);
   expect(await swarm.machines[2]?.docker('ps', '-aq')).toBe('');
@@ -298,8 +299,11 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   await restoreBackup(fixture.monitor, backup, id, loading, 0);
   expect(pathOf(loading)).toBe('snapshots');
 
-  const addition = await planAddition(app, await now(), { kind: 'replica', of: master(await now(), 0).id });
-  await addNodes(app, await now(), addition, work());
+  const addition = await prepareAddition(app.monitor, (await now()).id, {
+    kind: 'replica',
+    of: master(await now(), 0).id,
+  });
+  await growTopology(app, await now(), addition, work());
   expect(machinesOf((await now()).nodes.filter(({ shard }) => shard === 0))).toEqual([
     'machine-1',
     'machine-2',
@@ -308,7 +312,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   const removal = planRemoval(await now(), `${id}/${addition.places[0]?.name}`);
   const [plan] = removal.kind === 'cannot' ? [] : removal.plans;
   if (!plan) throw new Error('the new replica cannot be removed');
-  await removeNode(app, await now(), plan, work());
+  await shrinkTopology(app, await now(), plan, work());
 
   await swarm.manager.fail();
   await fixture.see(id, 'all slots served by the other machines', 60_000, (t) => {

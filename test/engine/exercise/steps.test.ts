@@ -6,7 +6,7 @@ import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import { repairTopology } from '../../../src/app/repair/repair';
 import { markdownText } from '../../../src/app/reports/document';
-import { verifyTopology } from '../../../src/app/verify/verify';
+import { verifyAndDiagnose } from '../../../src/app/verify/verify';
 import { currentStep, STEPS } from '../../../src/domain/model/exercise-steps';
 import { seriousIn } from '../../../src/domain/model/health/topology-health';
 import { LossRefused } from '../../../src/domain/model/loss';
@@ -86,7 +86,7 @@ testRows<[Shape, string]>([
       await reopenWindow();
     }
     await expect.poll(verdict).toEqual(['ok']);
-    const { checks } = await verifyTopology(app, fixture.get(id), true, work());
+    const { checks } = await verifyAndDiagnose(app, fixture.get(id), true, work());
     expect(checks.filter(({ outcome }) => outcome === 'failed')).toEqual([]);
     expect(observedRole(at(0))).toBe(shape === 'sentinel' ? 'replica' : 'master');
     await expect(doStep()).rejects.toThrow('has no exercise step left');

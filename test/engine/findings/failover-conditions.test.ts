@@ -1,7 +1,7 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
 import { type Diagnosis, diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { verifyTopology } from '../../../src/app/verify/verify';
+import { verifyAndDiagnose } from '../../../src/app/verify/verify';
 import { render } from '../../../src/domain/model/text';
 import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';
@@ -44,7 +44,7 @@ test('sentinels of Redis 6.2 that may not ask for votes fail the check, until th
     sentinelUsers: ['peer'],
     aclLog: [{ reason: 'command', object: 'publish', user: 'peer', host: await project.ip('s2') }],
   });
-  const verified = await verifyTopology(project.app, broken.topology, false, work());
+  const verified = await verifyAndDiagnose(project.app, broken.topology, false, work());
   expect(doubtsOf(verified)).toEqual(['votes violated']);
   expect(verified.checks.flatMap(({ what, outcome }) => (outcome === 'failed' ? render(what) : []))).toEqual([
     expect.stringContaining('IS-MASTER-DOWN-BY-ADDR'),

@@ -1,11 +1,11 @@
 import { onTestFinished } from 'vitest';
+import { proposeApply } from '../../../src/app/apply/apply';
 import { changeRequest } from '../../../src/app/apply/requested-changes';
 import { createBackup, restoreBackup } from '../../../src/app/backup/backup';
 import { failOver } from '../../../src/app/failover/failover';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { proposeApply } from '../../../src/app/proposals/apply';
 import { proposeReshard } from '../../../src/app/proposals/reshard';
-import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../../src/app/proposals/scaling';
+import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { existing } from '../../../src/domain/model/failure';
 import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
 import { observedRole, ownSlots } from '../../../src/domain/model/topology';

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { proposeApply } from '../../../src/app/apply/apply';
 import { changeRequest } from '../../../src/app/apply/requested-changes';
 import { waitReady } from '../../../src/app/create/bring-up';
-import { proposeApply } from '../../../src/app/proposals/apply';
-import { proposeNodeRemovals } from '../../../src/app/proposals/scaling';
+import { proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { Cancelled, existing } from '../../../src/domain/model/failure';
 import type { OperationContext } from '../../../src/domain/model/operation-context';
 import { parseInfo } from '../../../src/domain/model/parse/info';

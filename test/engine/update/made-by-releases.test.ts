@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
+import { proposeApply } from '../../../src/app/apply/apply';
 import { deleteBackups, restoreBackup } from '../../../src/app/backup/backup';
 import { removeTopology } from '../../../src/app/create/create';
 import { doExerciseStep } from '../../../src/app/exercise/exercise';
-import { proposeApply } from '../../../src/app/proposals/apply';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { readTopology } from '../../../src/app/topologies';
-import { verifyTopology } from '../../../src/app/verify/verify';
+import { verifyAndDiagnose } from '../../../src/app/verify/verify';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import type { Backup } from '../../../src/domain/model/backup';
 import { assertChecks } from '../../../src/domain/model/checks';
@@ -72,7 +72,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
         spec,
       });
       expect(topology.nodes.map((node) => node.id)).toEqual(nodes);
-      assertChecks((await verifyTopology(app, topology, true, work())).checks);
+      assertChecks((await verifyAndDiagnose(app, topology, true, work())).checks);
 
       fixture.monitor.attention('dashboard', id);
       expect(activity).not.toEqual([]);

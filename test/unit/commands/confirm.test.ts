@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { proposeFailover } from '../../../src/app/proposals/failover';
-import { proposeNodeRemovals } from '../../../src/app/proposals/scaling';
 import { proposeRemoval } from '../../../src/app/proposals/topology';
+import { proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { Cancelled } from '../../../src/domain/model/failure';
 import { refuseLoss } from '../../../src/domain/model/loss';
 import type { OperationContext } from '../../../src/domain/model/operation-context';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
+import { proposeApply } from '../../../src/app/apply/apply';
 import { changeRequest } from '../../../src/app/apply/requested-changes';
-import { proposeApply } from '../../../src/app/proposals/apply';
 import { proposeDrill } from '../../../src/app/proposals/drill';
 import { proposeFailover } from '../../../src/app/proposals/failover';
 import { proposeReshard } from '../../../src/app/proposals/reshard';
-import { proposeAddition, proposeNodeRemovals } from '../../../src/app/proposals/scaling';
+import { proposeAddition, proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { concernOf, leftByRepair, refusalOf, warningFor } from '../../../src/domain/model/conditions';
 import { existing } from '../../../src/domain/model/failure';
 import { parseServerVersion } from '../../../src/domain/model/images/server-version';

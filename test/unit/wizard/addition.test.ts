@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { NamedAddition } from '../../../src/app/proposals/scaling';
+import type { NamedAddition } from '../../../src/app/scaling/scaling';
 import { Cancelled, Failure } from '../../../src/domain/model/failure';
 import { defaultSpec } from '../../../src/domain/model/spec';
 import { text } from '../../../src/domain/model/text';

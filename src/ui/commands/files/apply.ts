@@ -1,6 +1,6 @@
 import { workspace } from 'vscode';
+import { type ApplyProposal, proposeApply } from '../../../app/apply/apply';
 import { changeRequest, fromOtherFile } from '../../../app/apply/requested-changes';
-import { type ApplyProposal, proposeApply } from '../../../app/proposals/apply';
 import { proposeClone } from '../../../app/proposals/clone';
 import { programsDocument } from '../../../app/reports/operation-reports';
 import { queryTopology } from '../../../app/topologies';

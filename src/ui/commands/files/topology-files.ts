@@ -1,11 +1,11 @@
 import { win32 } from 'node:path';
 import { commands, Uri, window, workspace } from 'vscode';
+import { readDifferences } from '../../../app/apply/apply';
 import { CREATION_FIELDS, differsFromFile, fileRequest } from '../../../app/apply/requested-changes';
 import { type Seed, seedOf, withImageForSeed } from '../../../app/backup/seed';
 import { waitReady } from '../../../app/create/bring-up';
 import { waitForPorts } from '../../../app/create/published-ports';
 import { specForFile } from '../../../app/export/export';
-import { readDifferences } from '../../../app/proposals/apply';
 import { proposeActionOn } from '../../../app/proposals/nodes';
 import { proposeCreation, proposeRemoval } from '../../../app/proposals/topology';
 import { proposeUp } from '../../../app/proposals/up';

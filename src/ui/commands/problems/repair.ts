@@ -6,7 +6,7 @@ import { proposeRepair } from '../../../app/proposals/repair';
 import { planRepair, planRepairs, previewOf, type RepairRequest } from '../../../app/repair/plan-repairs';
 import type { RepairResult } from '../../../app/repair/repair';
 import { verifyDocument } from '../../../app/reports/verify-report';
-import { verifyTopology } from '../../../app/verify/verify';
+import { verifyAndDiagnose } from '../../../app/verify/verify';
 import { adviceOf } from '../../../domain/diagnosis/repair/by-hand';
 import type {
   Conflict,
@@ -66,7 +66,7 @@ export const verifyCommand: Command = async (from, args) => {
     log,
     t('Verifying {0}', topology.name),
     true,
-    (operation) => verifyTopology(context, topology, writes, operation),
+    (operation) => verifyAndDiagnose(context, topology, writes, operation),
   );
   await showReport(
     t('{0} verified', topology.name),

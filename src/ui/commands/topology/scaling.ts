@@ -1,11 +1,12 @@
 import type { Proposal } from '../../../app/proposals/proposal';
 import {
+  discardAddition,
   type NamedAddition,
   proposeAddition,
   proposeNodeRemovals,
+  resumeAddition,
   type Scaled,
-} from '../../../app/proposals/scaling';
-import { finishAddition, removeAddition } from '../../../app/scaling/scaling';
+} from '../../../app/scaling/scaling';
 import { canRemoveNodes } from '../../../domain/model/capabilities';
 import { Failure } from '../../../domain/model/failure';
 import { describeNode } from '../../../domain/model/health/describe';
@@ -121,7 +122,7 @@ export const finishAdditionCommand: Command = async (from, args) => {
   const { topology, node } = found;
   const context = from.at(node.id);
   const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
-    finishAddition(context, topology, node, operation),
+    resumeAddition(context, topology, node, operation),
   );
   for (const remark of remarks) context.notify(remark, { severity: 'warning' });
 };
@@ -226,7 +227,7 @@ async function removeUnfinished(
   );
   await confirm({ title: text('Remove {0}?', names), remarks: [why], lines: [] }, t('Remove'));
   await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
-    removeAddition(context, topology, node.addition, operation),
+    discardAddition(context, topology, node.addition, operation),
   );
 }
 

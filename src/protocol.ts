@@ -1,13 +1,13 @@
 import { isRunningDrill, type RunningDrill } from './domain/clients/drill/running-drill';
-import { FAULTS, type Fault } from './domain/clients/faults/faults';
 import { areConnectedPrograms } from './domain/clients/programs/program-guards';
 import type { ConnectedProgram } from './domain/clients/programs/program-identity';
 import type { ShownStart } from './domain/compose/next-start';
 import { type ConsoleNews, isConsoleEntry } from './domain/console/entry';
 import type { OutagePeriod } from './domain/diagnosis/history/outage-log';
 import type { HistoryData } from './domain/diagnosis/history/replication-history';
-import { isTimelineEntry, type TimelineChange, type TimelineEntry } from './domain/diagnosis/timeline/entry';
+import type { TimelineChange, TimelineEntry } from './domain/diagnosis/timeline/entry';
 import type { ClientAccess } from './domain/model/observed/client-access';
+import { FAULTS, type Fault } from './domain/model/observed/drill-report';
 import type { FailoverCondition } from './domain/model/rules/examination';
 import type { Finding } from './domain/model/rules/rule';
 import { areMoves, type Move } from './domain/model/slots/move';
@@ -19,6 +19,7 @@ import type {
   MigrationProgress,
   MoveMethod,
 } from './domain/topologies/migration/migration-progress';
+import { isTimelineEntry } from './stored/activity';
 
 /** Actions on a running or interrupted migration; each is also a command. */
 const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;

@@ -1,6 +1,6 @@
-import type { InterruptedDrill } from '../domain/clients/drill/interrupted-drill';
 import { Failure } from '../domain/model/failure';
 import { nodesNamed } from '../domain/model/node-names';
+import type { InterruptedDrill } from '../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../domain/model/operation-context';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import { type Text, text } from '../domain/model/text';

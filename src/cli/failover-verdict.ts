@@ -1,8 +1,8 @@
 import { markdownText } from '../app/reports/document';
 import { programsDocument } from '../app/reports/operation-reports';
-import type { ProgramRun } from '../domain/clients/drill/program-run';
-import type { ProgramsReport } from '../domain/clients/programs/program-impact';
 import { programsOutcome } from '../domain/clients/programs/programs-outcome';
+import type { ProgramRun } from '../domain/model/observed/drill-report';
+import type { ProgramsReport } from '../domain/model/observed/program-impact';
 import { isRandomName } from './arguments/topology-fields';
 import { adviceLines } from './drill/client-report';
 import { type Expectation, programExpectations } from './drill/drill-expectations';

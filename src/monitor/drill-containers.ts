@@ -1,6 +1,7 @@
 import type { ContainerRow } from '../docker/containers/container-row';
 import { LABEL } from '../docker/labels';
-import { type InterruptedDrill, readDrillRecord } from '../domain/clients/drill/interrupted-drill';
+import type { InterruptedDrill } from '../domain/model/observed/interrupted-drill';
+import { readDrillRecord } from '../stored/drill-record';
 
 /**
  * The container with a drill's record exits by itself, with code 0, when the drill's window is gone. When it is removed

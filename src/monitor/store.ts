@@ -1,6 +1,6 @@
-import type { InterruptedDrill } from '../domain/clients/drill/interrupted-drill';
 import type { Backup } from '../domain/model/backup';
 import type { Failure } from '../domain/model/failure';
+import type { InterruptedDrill } from '../domain/model/observed/interrupted-drill';
 import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import type { Text } from '../domain/model/text';
 import { deepEqual } from '../domain/model/util/deep-equal';

@@ -5,10 +5,11 @@ import { listTopologyContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { createVolume, listActivityVolumes, removeVolume } from '../docker/volumes/volumes';
-import { isKeptEntry, type KeptEntry, uniteEntries } from '../domain/diagnosis/timeline/kept-entry';
+import { type KeptEntry, uniteEntries } from '../domain/diagnosis/timeline/kept-entry';
 import { KEPT_MS, withinLimits } from '../domain/diagnosis/timeline/timeline';
 import { errorMessage } from '../domain/model/failure';
 import type { TopologySnapshot } from '../domain/model/snapshot';
+import { isKeptEntry } from '../stored/activity';
 import type { EngineMonitor } from './engine-monitor';
 import type { Timelines } from './timelines';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { DrillReport } from '../../src/domain/clients/drill/drill-result';
 import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
+import type { DrillReport } from '../../src/domain/model/observed/drill-report';
 import type { Finding } from '../../src/domain/model/rules/rule';
 import { text } from '../../src/domain/model/text';
 import type { PageSnapshot } from '../../src/protocol';

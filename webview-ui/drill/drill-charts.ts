@@ -1,18 +1,12 @@
 import { drillPhases, type Phase, programPhases } from '../../src/domain/clients/drill/drill-phases';
-import {
-  BEFORE_FAULT_MS,
-  type ClientImpact,
-  COUNTED_MS,
-  type DrillReport,
-  longestWait,
-  type Outage,
-} from '../../src/domain/clients/drill/drill-result';
+import { BEFORE_FAULT_MS, COUNTED_MS, longestWait } from '../../src/domain/clients/drill/drill-result';
 import { judgedPrograms } from '../../src/domain/clients/drill/program-figures';
 import {
   programSummary,
   programTitle,
   programVerdict,
 } from '../../src/domain/clients/programs/program-impact';
+import type { ClientImpact, DrillReport, Outage } from '../../src/domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../src/domain/model/observed/program-impact';
 import { text } from '../../src/domain/model/text';
 import { duration, localize, t } from '../l10n';

@@ -1,5 +1,4 @@
 import {
-  type DrillReport,
   drillVerdict,
   failedWrites,
   faultDone,
@@ -23,6 +22,7 @@ import {
 } from '../../src/domain/clients/drill/program-figures';
 import { describeRequests } from '../../src/domain/clients/drill/program-run';
 import { programTitle } from '../../src/domain/clients/programs/program-impact';
+import type { DrillReport } from '../../src/domain/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
 import { text } from '../../src/domain/model/text';
 import { shardFor } from '../../src/domain/topologies/failover/plan-failover';

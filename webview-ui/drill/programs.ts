@@ -3,14 +3,13 @@ import type { ConnectedProgram } from '../../src/domain/clients/programs/program
 import {
   identityFacts,
   NO_PROGRAMS,
-  type ProgramsReport,
   programName,
   programTable,
   programVerdict,
   wasObserved,
 } from '../../src/domain/clients/programs/program-impact';
 import { programsOutcome } from '../../src/domain/clients/programs/programs-outcome';
-import type { ProgramImpact } from '../../src/domain/model/observed/program-impact';
+import type { ProgramImpact, ProgramsReport } from '../../src/domain/model/observed/program-impact';
 import type { Shape } from '../../src/domain/model/spec';
 import { joinTexts, type Text } from '../../src/domain/model/text';
 import { clock, joinNames, localize, number, t } from '../l10n';

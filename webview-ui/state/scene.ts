@@ -1,7 +1,5 @@
-import type { DrillReport } from '../../src/domain/clients/drill/drill-result';
 import type { RunningDrill } from '../../src/domain/clients/drill/running-drill';
 import type { ConnectedProgram } from '../../src/domain/clients/programs/program-identity';
-import type { ProgramsReport } from '../../src/domain/clients/programs/program-impact';
 import type { ShownStart } from '../../src/domain/compose/next-start';
 import type { OutagePeriod } from '../../src/domain/diagnosis/history/outage-log';
 import { isBeingWired } from '../../src/domain/model/exercise-steps';
@@ -20,6 +18,8 @@ import {
 } from '../../src/domain/model/health/shown-state';
 import { healthWithFindings } from '../../src/domain/model/health/topology-health';
 import type { ClientAccess } from '../../src/domain/model/observed/client-access';
+import type { DrillReport } from '../../src/domain/model/observed/drill-report';
+import type { ProgramsReport } from '../../src/domain/model/observed/program-impact';
 import type { FailoverCondition } from '../../src/domain/model/rules/examination';
 import type { Finding } from '../../src/domain/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';

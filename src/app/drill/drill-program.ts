@@ -1,7 +1,7 @@
-import type { DrillReport } from '../../domain/clients/drill/drill-result';
 import { markStillRunning } from '../../domain/clients/drill/program-run';
 import { withRateLimit } from '../../domain/clients/programs/rate-limited';
 import { Cancelled, Failure, throwIfCancelled } from '../../domain/model/failure';
+import type { DrillReport } from '../../domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';

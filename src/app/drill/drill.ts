@@ -1,14 +1,9 @@
 import { baselineFor } from '../../domain/clients/drill/compare-drills';
-import {
-  type DrillReport,
-  drillOutcome,
-  isAboutPrograms,
-  longestWait,
-} from '../../domain/clients/drill/drill-result';
+import { drillOutcome, isAboutPrograms, longestWait } from '../../domain/clients/drill/drill-result';
 import type { DrillPlan } from '../../domain/clients/drill/plan-drill';
 import { programsGrade } from '../../domain/clients/drill/program-figures';
-import type { ProgramRun } from '../../domain/clients/drill/program-run';
 import { eventsSince, MAX_ENTRIES } from '../../domain/diagnosis/timeline/timeline';
+import type { DrillReport, ProgramRun } from '../../domain/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { type DrillWork, drill } from '../../operations/drill/run-drill';

@@ -1,6 +1,6 @@
-import type { ProgramsReport } from '../../domain/clients/programs/program-impact';
 import { assertPossible } from '../../domain/model/conditions';
 import { existing } from '../../domain/model/failure';
+import type { ProgramsReport } from '../../domain/model/observed/program-impact';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';

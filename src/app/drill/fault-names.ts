@@ -1,5 +1,6 @@
-import { FAULT_KINDS, FAULTS, type Fault } from '../../domain/clients/faults/faults';
+import { FAULT_KINDS } from '../../domain/clients/faults/faults';
 import { Failure } from '../../domain/model/failure';
+import { FAULTS, type Fault } from '../../domain/model/observed/drill-report';
 import { text } from '../../domain/model/text';
 
 const ALIASES: ReadonlyMap<string, Fault> = new Map(

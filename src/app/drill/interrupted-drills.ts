@@ -1,5 +1,5 @@
-import type { InterruptedDrill } from '../../domain/clients/drill/interrupted-drill';
 import { Cancelled, errorMessage } from '../../domain/model/failure';
+import type { InterruptedDrill } from '../../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import type { Application } from '../application';

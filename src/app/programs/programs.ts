@@ -1,12 +1,8 @@
-import {
-  hasTrouble,
-  type ProgramsReport,
-  programName,
-  wasObserved,
-} from '../../domain/clients/programs/program-impact';
+import { hasTrouble, programName, wasObserved } from '../../domain/clients/programs/program-impact';
 import { programsOutcome } from '../../domain/clients/programs/programs-outcome';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { outageOf } from '../../domain/model/health/outage';
+import type { ProgramsReport } from '../../domain/model/observed/program-impact';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';

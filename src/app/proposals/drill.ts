@@ -1,7 +1,7 @@
 import { drillQuestion, drillWarnings } from '../../domain/clients/drill/drill-question';
-import type { DrillReport } from '../../domain/clients/drill/drill-result';
 import { checkedFaultMs } from '../../domain/clients/faults/fault-duration';
 import { assertPossible } from '../../domain/model/conditions';
+import type { DrillReport } from '../../domain/model/observed/drill-report';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';
 import type { DrilledPrograms } from '../../operations/drill/watch-programs';

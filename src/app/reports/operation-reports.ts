@@ -1,24 +1,13 @@
 import { compareDrills } from '../../domain/clients/drill/compare-drills';
-import {
-  type ClientImpact,
-  type DrillReport,
-  drillOutcome,
-  faultDone,
-  isAboutPrograms,
-  lessons,
-} from '../../domain/clients/drill/drill-result';
+import { drillOutcome, faultDone, isAboutPrograms, lessons } from '../../domain/clients/drill/drill-result';
 import { programsHeadline } from '../../domain/clients/drill/program-figures';
-import { describeRequests, type Requests } from '../../domain/clients/drill/program-run';
+import { describeRequests } from '../../domain/clients/drill/program-run';
 import { type Advice, codeLines, programAdvice } from '../../domain/clients/programs/advice/program-advice';
-import {
-  methodFor,
-  NO_PROGRAMS,
-  type ProgramsReport,
-  programTable,
-} from '../../domain/clients/programs/program-impact';
+import { methodFor, NO_PROGRAMS, programTable } from '../../domain/clients/programs/program-impact';
 import { programsOutcome } from '../../domain/clients/programs/programs-outcome';
 import { formatCount, formatDuration } from '../../domain/model/format';
-import type { ProgramImpact } from '../../domain/model/observed/program-impact';
+import type { ClientImpact, DrillReport, Requests } from '../../domain/model/observed/drill-report';
+import type { ProgramImpact, ProgramsReport } from '../../domain/model/observed/program-impact';
 import { text } from '../../domain/model/text';
 import { after, type Cell, type Document, note, type Section, type SectionPart, stamp } from './document';
 

@@ -1,10 +1,4 @@
-import {
-  type DrillReport,
-  drillOutcome,
-  longestWait,
-  lostWrites,
-} from '../../domain/clients/drill/drill-result';
-import type { ProgramRun, RequestSummary } from '../../domain/clients/drill/program-run';
+import { drillOutcome, longestWait, lostWrites } from '../../domain/clients/drill/drill-result';
 import {
   identityFacts,
   programSummary,
@@ -13,6 +7,7 @@ import {
   wasObserved,
 } from '../../domain/clients/programs/program-impact';
 import { exactDuration, formatCount } from '../../domain/model/format';
+import type { DrillReport, ProgramRun, RequestSummary } from '../../domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import { joinTexts, text } from '../../domain/model/text';
 import { isRandomName } from '../arguments/topology-fields';

@@ -1,5 +1,4 @@
 import {
-  type DrillReport,
   drillOutcome,
   earlyDemotionRemark,
   faultDone,
@@ -7,9 +6,10 @@ import {
   testClientsOutcome,
 } from '../../domain/clients/drill/drill-result';
 import { programsHeadline } from '../../domain/clients/drill/program-figures';
-import { describeRequests, type ProgramRun } from '../../domain/clients/drill/program-run';
+import { describeRequests } from '../../domain/clients/drill/program-run';
 import { faultWords } from '../../domain/clients/faults/faults';
 import { hasTrouble, programSummary } from '../../domain/clients/programs/program-impact';
+import type { DrillReport, ProgramRun } from '../../domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import { programLabel } from '../formats/plain-programs';
 import { wrapText } from '../lines/wrap-lines';

@@ -1,8 +1,8 @@
 import { compareWithEarlier } from '../../app/drill/drill';
 import { markdownText } from '../../app/reports/document';
 import type { DrillDeadline } from '../../domain/clients/drill/deadline';
-import type { DrillReport } from '../../domain/clients/drill/drill-result';
 import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../domain/clients/faults/fault-duration';
+import type { DrillReport } from '../../domain/model/observed/drill-report';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';

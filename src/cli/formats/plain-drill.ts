@@ -1,6 +1,7 @@
 import { markdownText } from '../../app/reports/document';
 import { drillDocument } from '../../app/reports/operation-reports';
-import { type DrillReport, drillOutcome, longestWait } from '../../domain/clients/drill/drill-result';
+import { drillOutcome, longestWait } from '../../domain/clients/drill/drill-result';
+import type { DrillReport } from '../../domain/model/observed/drill-report';
 import { lostWrites } from '../drill/drill-expectations';
 import type { DrillResult } from '../library-types';
 import { say } from '../output';

@@ -1,5 +1,6 @@
-import { FAULT_KINDS, type Fault } from '../../domain/clients/faults/faults';
+import { FAULT_KINDS } from '../../domain/clients/faults/faults';
 import { errorMessage, isAggregate } from '../../domain/model/failure';
+import type { Fault } from '../../domain/model/observed/drill-report';
 import { NoRoute } from '../../redis/dial';
 import { ConnectionLost, NoReply, ServerError } from '../../redis/reply';
 import { isUntrusted } from '../../redis/tls';

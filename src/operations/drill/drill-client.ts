@@ -1,14 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  countMoments,
-  type Outage,
-  type WriteCounts,
-  type WriteError,
-} from '../../domain/clients/drill/drill-result';
-import type { Fault } from '../../domain/clients/faults/faults';
+import { countMoments } from '../../domain/clients/drill/drill-result';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
 import type { Log } from '../../domain/model/log';
+import type { Fault, Outage, WriteCounts, WriteError } from '../../domain/model/observed/drill-report';
 import { OWN_CLIENT_NAME, parseClientList } from '../../domain/model/parse/client-list';
 import { parseClusterNodes } from '../../domain/model/parse/cluster-nodes';
 import { keySlot } from '../../domain/model/slots/key-slot';

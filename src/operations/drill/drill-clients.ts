@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { BEFORE_FAULT_MS, type ClientImpact } from '../../domain/clients/drill/drill-result';
-import { DRILL_KEY } from '../../domain/clients/drill/interrupted-drill';
+import { BEFORE_FAULT_MS } from '../../domain/clients/drill/drill-result';
 import type { DrillPlan } from '../../domain/clients/drill/plan-drill';
 import { disconnects } from '../../domain/clients/faults/faults';
+import type { ClientImpact } from '../../domain/model/observed/drill-report';
+import { DRILL_KEY } from '../../domain/model/observed/interrupted-drill';
 import { keyInSlots } from '../../domain/model/slots/key-slot';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { ownSlots } from '../../domain/model/topology';
-import { type NodeRef, nodeByRef } from '../../domain/topologies/failover/failover-plan';
+import { nodeByRef } from '../../domain/topologies/failover/failover-plan';
 import type { ServerAccess } from '../../monitor/roles';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';

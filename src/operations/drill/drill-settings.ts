@@ -1,13 +1,13 @@
-import { type DrillSettings, pickSettings } from '../../domain/clients/drill/drill-settings';
+import { pickSettings } from '../../domain/clients/drill/drill-settings';
 import type { ServerSettings } from '../../domain/model/config/server-settings';
 import { errorMessage } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
+import type { DrillSettings } from '../../domain/model/observed/drill-report';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { observedRole, topologyStructure } from '../../domain/model/topology';
-import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
 import { shardFor } from '../../domain/topologies/failover/plan-failover';
 import type { ServerAccess } from '../../monitor/roles';
 import { explained } from '../nodes/node-handle';

@@ -1,10 +1,10 @@
 // Runs the steps of a fault, which its file in `domain/clients/faults` describes.
 import { attachedNetworks } from '../../docker/networks/networks';
 import { pickSettings } from '../../domain/clients/drill/drill-settings';
-import type { DrillRecord } from '../../domain/clients/drill/interrupted-drill';
 import type { DrillPlan } from '../../domain/clients/drill/plan-drill';
 import { disconnects, FAULT_KINDS } from '../../domain/clients/faults/faults';
 import type { ServerSettings } from '../../domain/model/config/server-settings';
+import type { DrillRecord } from '../../domain/model/observed/interrupted-drill';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';

@@ -1,6 +1,6 @@
 import { takeOverAttached } from '../../docker/containers/helper-container';
-import type { InterruptedDrill } from '../../domain/clients/drill/interrupted-drill';
 import { errorMessage, Failure } from '../../domain/model/failure';
+import type { InterruptedDrill } from '../../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';

@@ -8,9 +8,9 @@ import {
 } from '../../docker/containers/containers';
 import { startServer } from '../../docker/containers/start-server';
 import { disconnectNetworks, reconnectNetworks } from '../../docker/networks/networks';
-import type { DrillRecord } from '../../domain/clients/drill/interrupted-drill';
 import type { Victim } from '../../domain/clients/faults/fault-kind';
 import { Failure } from '../../domain/model/failure';
+import type { DrillRecord } from '../../domain/model/observed/interrupted-drill';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { type Text, text } from '../../domain/model/text';
 import type { NodeControl } from '../../monitor/roles';

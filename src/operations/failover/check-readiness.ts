@@ -12,13 +12,9 @@ import {
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { nothingChanged } from '../../domain/model/partly-done';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import {
-  type FailoverOutcome,
-  type NodeRef,
-  nodeByRef,
-} from '../../domain/topologies/failover/failover-plan';
+import { type FailoverOutcome, nodeByRef } from '../../domain/topologies/failover/failover-plan';
 import {
   accessLosses,
   differenceRemarks,

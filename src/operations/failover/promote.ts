@@ -4,13 +4,12 @@ import { assertChecks, type Check } from '../../domain/model/checks';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf, masterOf, observedRole } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import {
   type FailoverOutcome,
-  type NodeRef,
   nodeByRef,
   nodeRef,
   type PromoteMethod,

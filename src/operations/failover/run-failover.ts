@@ -2,12 +2,11 @@ import { isLoadingData } from '../../domain/model/answers/node-answers';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import { nothingChanged } from '../../domain/model/partly-done';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { votingMasters } from '../../domain/model/topology';
 import {
   type FailoverOutcome,
-  type NodeRef,
   nodeByRef,
   nodeRef,
   type SwitchPlan,

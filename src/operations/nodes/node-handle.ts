@@ -5,12 +5,12 @@ import type {
   ClusterView,
   IntendedRole,
   JoiningNode,
+  NodeRef,
   NodeSnapshot,
   TopologySnapshot,
 } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, hostOf, observedRole } from '../../domain/model/topology';
-import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
 import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
 import { NoRoute } from '../../redis/dial';

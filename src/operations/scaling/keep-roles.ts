@@ -1,6 +1,6 @@
 import { errorMessage } from '../../domain/model/failure';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
-import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
+import type { NodeRef } from '../../domain/model/snapshot';
 import type { ServerAccess } from '../../monitor/roles';
 import { settleAll } from '../nodes/wait';
 

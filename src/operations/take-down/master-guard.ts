@@ -5,12 +5,11 @@ import { formatCount } from '../../domain/model/format';
 import { refuseLoss } from '../../domain/model/loss';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { mayHaveMoreThanKeys } from '../../domain/model/parse/beside-keys';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, isUp, observedRole, sentinelsMaster } from '../../domain/model/topology';
 import {
   DROP_CLIENTS,
-  type NodeRef,
   replicaOfCommand,
   WRITE_PAUSE_MS,
 } from '../../domain/topologies/failover/failover-plan';

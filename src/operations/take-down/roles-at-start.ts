@@ -3,16 +3,11 @@
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { sentinelViews } from '../../domain/model/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, findNodeByName, nodeAt, selfPeer, sentinelsMaster } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
-import {
-  type NodeRef,
-  nodeRef,
-  type Promotion,
-  replicaOfCommand,
-} from '../../domain/topologies/failover/failover-plan';
+import { nodeRef, type Promotion, replicaOfCommand } from '../../domain/topologies/failover/failover-plan';
 import { newMasterRef } from '../../domain/topologies/failover/master-address';
 import { failingOver, promotions, shardFor } from '../../domain/topologies/failover/plan-failover';
 import { namedBySentinels } from '../../domain/topologies/take-down/succession';

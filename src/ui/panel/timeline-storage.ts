@@ -1,11 +1,11 @@
 import type { Memento } from 'vscode';
-import { isTimelineEntry, type TimelineEntry } from '../../domain/diagnosis/timeline/entry';
-import { entryAlone } from '../../domain/diagnosis/timeline/kept-entry';
+import type { TimelineEntry } from '../../domain/diagnosis/timeline/entry';
 import { KEPT_MS, MAX_ENTRIES } from '../../domain/diagnosis/timeline/timeline';
 import { errorMessage } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
 import type { Store } from '../../monitor/store';
 import type { Timelines } from '../../monitor/timelines';
+import { entryAlone, isTimelineEntry } from '../../stored/activity';
 
 /** How long changes are collected before they are written, ms. */
 const WRITE_MS = 1000;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Fault } from '../../../src/domain/clients/faults/faults';
+import type { Fault } from '../../../src/domain/model/observed/drill-report';
 import { OWN_CLIENT_NAME } from '../../../src/domain/model/parse/client-list';
 import { render } from '../../../src/domain/model/text';
 import { drill } from '../../../src/operations/drill/run-drill';

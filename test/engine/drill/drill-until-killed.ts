@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import type { Fault } from '../../../src/domain/clients/faults/faults';
+import type { Fault } from '../../../src/domain/model/observed/drill-report';
 import { render } from '../../../src/domain/model/text';
 import { createMonitor } from '../../../src/features';
 import { drill } from '../../../src/operations/drill/run-drill';

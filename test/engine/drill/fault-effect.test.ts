@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type DrillReport, longestWait } from '../../../src/domain/clients/drill/drill-result';
-import { FAULTS, type Fault } from '../../../src/domain/clients/faults/faults';
+import { longestWait } from '../../../src/domain/clients/drill/drill-result';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
+import { FAULTS, type Fault } from '../../../src/domain/model/observed/drill-report';
 import { NEVER } from '../../../src/domain/model/operation-context';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render } from '../../../src/domain/model/text';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Application } from '../../../src/app/application';
 import { watchPrograms } from '../../../src/app/programs/programs';
 import { killContainer } from '../../../src/docker/containers/containers';
-import type { Fault } from '../../../src/domain/clients/faults/faults';
+import type { Fault } from '../../../src/domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import type { Spec } from '../../../src/domain/model/spec';
 import { topologyStructure } from '../../../src/domain/model/topology';

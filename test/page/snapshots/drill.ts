@@ -1,7 +1,7 @@
-import type { ClientImpact, DrillReport, Occurrence } from '../../../src/domain/clients/drill/drill-result';
 import type { RunningDrill } from '../../../src/domain/clients/drill/running-drill';
 import type { ConnectedProgram } from '../../../src/domain/clients/programs/program-identity';
 import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
+import type { ClientImpact, DrillReport, Occurrence } from '../../../src/domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import { text } from '../../../src/domain/model/text';
 import { NOW } from './nodes';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { expectationsOf, junitReport } from '../../../src/cli/drill/drill-expectations';
 import { faultMsOf } from '../../../src/cli/drill/drill-verdict';
 import { duration } from '../../../src/cli/options';
-import type { ClientImpact, DrillReport } from '../../../src/domain/clients/drill/drill-result';
 import { checkedFaultMs } from '../../../src/domain/clients/faults/fault-duration';
+import type { ClientImpact, DrillReport } from '../../../src/domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import { text } from '../../../src/domain/model/text';
 

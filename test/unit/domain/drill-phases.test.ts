@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { drillPhases } from '../../../src/domain/clients/drill/drill-phases';
-import type { DrillReport } from '../../../src/domain/clients/drill/drill-result';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
 import { render } from '../../../src/domain/model/text';
 import { sentinelDrill } from '../../page/snapshots/drill';
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { baselineFor, compareDrills } from '../../../src/domain/clients/drill/compare-drills';
-import { type DrillReport, isDrillReport } from '../../../src/domain/clients/drill/drill-result';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
 import { render } from '../../../src/domain/model/text';
+import { isDrillReport } from '../../../src/stored/drill-reports';
 import { sentinelDrill } from '../../page/snapshots/drill';
 
 const drill = (changes: Partial<DrillReport>): DrillReport => ({ ...sentinelDrill, ...changes });

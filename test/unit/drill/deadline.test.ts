@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { latestFaultEnd } from '../../../src/domain/clients/drill/deadline';
-import { isProgramImpact } from '../../../src/domain/clients/programs/program-guards';
 import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
 import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import { render } from '../../../src/domain/model/text';
+import { isProgramImpact } from '../../../src/stored/program-reports';
 
 test.each([
   ['never without a deadline', undefined, 'freeze', Number.POSITIVE_INFINITY],

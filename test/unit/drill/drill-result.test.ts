@@ -2,17 +2,15 @@ import { describe, expect, test } from 'vitest';
 import { markdownText } from '../../../src/app/reports/document';
 import { drillDocument } from '../../../src/app/reports/operation-reports';
 import {
-  type ClientImpact,
   countMoments,
-  type DrillReport,
   drillOutcome,
   drillVerdict,
-  isDrillReport,
   lessons,
 } from '../../../src/domain/clients/drill/drill-result';
-import type { Fault } from '../../../src/domain/clients/faults/faults';
 import { eventsSince } from '../../../src/domain/diagnosis/timeline/timeline';
+import type { ClientImpact, DrillReport, Fault } from '../../../src/domain/model/observed/drill-report';
 import { render, text } from '../../../src/domain/model/text';
+import { isDrillReport } from '../../../src/stored/drill-reports';
 
 const felt = (master: string, changes: Partial<ClientImpact> = {}): ClientImpact => ({
   master,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { expectationsOf, type Limits } from '../../../src/cli/drill/drill-expectations';
 import { drillLines } from '../../../src/cli/drill/drill-lines';
-import type { DrillReport } from '../../../src/domain/clients/drill/drill-result';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
 import { text } from '../../../src/domain/model/text';
 import { curedProgram, hungProgram, sentinelDrill } from '../../page/snapshots/drill';
 

@@ -5,7 +5,7 @@ import {
   possibleFaults,
   rescueOf,
 } from '../../../src/domain/clients/drill/plan-drill';
-import type { Fault } from '../../../src/domain/clients/faults/faults';
+import type { Fault } from '../../../src/domain/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Persistence } from '../../../src/domain/model/spec';
 import { render } from '../../../src/domain/model/text';

@@ -6,11 +6,7 @@ import { withFailedChecks } from '../../../src/cli/drill/drill-verdict';
 import { plainDrill } from '../../../src/cli/formats/plain-drill';
 import { baselineFor, compareDrills } from '../../../src/domain/clients/drill/compare-drills';
 import { programPhases } from '../../../src/domain/clients/drill/drill-phases';
-import {
-  type DrillReport,
-  drillOutcome,
-  isDrillReport,
-} from '../../../src/domain/clients/drill/drill-result';
+import { drillOutcome } from '../../../src/domain/clients/drill/drill-result';
 import {
   interruptionFigure,
   lossFigure,
@@ -22,8 +18,10 @@ import {
   CLUSTER_WATCHDOG,
   pingWatchdog,
 } from '../../../src/domain/clients/programs/advice/node-redis-watchdogs';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import { isText, render, text } from '../../../src/domain/model/text';
+import { isDrillReport } from '../../../src/stored/drill-reports';
 import { curedProgram, hungProgram, programs, sentinelDrill } from '../../page/snapshots/drill';
 
 const drillOf = (all: readonly ProgramImpact[], changes: Partial<DrillReport> = {}): DrillReport => ({

@@ -18,6 +18,8 @@ const FORBIDDEN: readonly (readonly [file: string, module: string])[] = [
   ['src/docker/b.ts', 'ioredis'],
   ['src/docker/c.ts', '../monitor/store'],
   ['src/docker/e.ts', '../built-in-engine/api'],
+  ['src/stored/a.ts', 'node:fs'],
+  ['src/stored/b.ts', '../operations/wait'],
   ['src/kubernetes/a.ts', 'vscode'],
   ['src/kubernetes/b.ts', '../monitor/store'],
   ['src/redis/a.ts', 'dockerode'],
@@ -126,6 +128,7 @@ test('no layer is left without a rule', () => {
     'monitor',
     'operations',
     'redis',
+    'stored',
     'ui',
   ]);
 });

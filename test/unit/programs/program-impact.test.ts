@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { programAdvice } from '../../../src/domain/clients/programs/advice/program-advice';
-import { isProgramImpact } from '../../../src/domain/clients/programs/program-guards';
 import { programName, programRow } from '../../../src/domain/clients/programs/program-impact';
 import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
 import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
 import { isProgram, OWN_CLIENT_NAME } from '../../../src/domain/model/parse/client-list';
 import { render } from '../../../src/domain/model/text';
+import { isProgramImpact } from '../../../src/stored/program-reports';
 import { client, impactsOf, observe, sent } from './looks';
 
 describe('a program whose master is replaced', () => {

@@ -4,7 +4,6 @@ import {
   type DroppedWrites,
   WriteTally,
 } from '../../../src/domain/clients/programs/forwarded/dropped-writes';
-import { isProgramImpact } from '../../../src/domain/clients/programs/program-guards';
 import { identityOf } from '../../../src/domain/clients/programs/program-identity';
 import { programRow, programVerdict } from '../../../src/domain/clients/programs/program-impact';
 import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
@@ -14,6 +13,7 @@ import { writingCommands } from '../../../src/domain/model/parse/command-flags';
 import { withoutArguments } from '../../../src/domain/model/parse/monitor';
 import { render } from '../../../src/domain/model/text';
 import { MonitorParser } from '../../../src/redis/monitor-parser';
+import { isProgramImpact } from '../../../src/stored/program-reports';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 const working = (ms: number, ...clients: Partial<ListedClient>[]): Moment => ({

@@ -17,8 +17,8 @@ import {
   requestUrl,
 } from '../../../src/cli/arguments/request-options';
 import { runExpectations } from '../../../src/cli/drill/drill-expectations';
-import type { RequestSummary } from '../../../src/domain/clients/drill/program-run';
 import { describeRequests } from '../../../src/domain/clients/drill/program-run';
+import type { RequestSummary } from '../../../src/domain/model/observed/drill-report';
 import { render } from '../../../src/domain/model/text';
 
 const request = (sentAt: number, tookMs: number, error?: string) => ({

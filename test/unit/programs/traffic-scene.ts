@@ -3,8 +3,8 @@ import type { ForwardedCommand, ForwardedReply } from '../../../src/domain/clien
 import { forwardedEvidence } from '../../../src/domain/clients/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../src/domain/clients/programs/forwarded/traffic-log';
 import { isBehind, judge } from '../../../src/domain/clients/programs/judge';
-import { isProgramImpact } from '../../../src/domain/clients/programs/program-guards';
 import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
+import { isProgramImpact } from '../../../src/stored/program-reports';
 
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
 

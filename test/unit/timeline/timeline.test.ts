@@ -1,7 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { DrillReport } from '../../../src/domain/clients/drill/drill-result';
-import { isTimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
 import {
   eventsSince,
   KEPT_MS,
@@ -10,8 +8,10 @@ import {
   Timeline,
 } from '../../../src/domain/diagnosis/timeline/timeline';
 import type { TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
+import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
 import { slotsInBoth, slotsWithout, uniteSlots } from '../../../src/domain/model/slot-ranges';
 import { render, text } from '../../../src/domain/model/text';
+import { isTimelineEntry } from '../../../src/stored/activity';
 import { play, RECORDINGS } from './recorded';
 
 const note = (n: number, change: Partial<TimelineEvent> = {}): TimelineEvent => ({

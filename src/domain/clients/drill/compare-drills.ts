@@ -1,8 +1,8 @@
 import { formatCount, formatDuration } from '../../model/format';
+import type { DrillResult } from '../../model/observed/drill-report';
 import { joinTexts, render, type Text, text } from '../../model/text';
 import { programTitle } from '../programs/program-impact';
 import {
-  type DrillResult,
   failedWrites,
   faultDone,
   hadPrograms,

@@ -1,7 +1,7 @@
+import type { DrillReport } from '../../model/observed/drill-report';
 import type { ProgramImpact } from '../../model/observed/program-impact';
 import { type Text, text } from '../../model/text';
 import { programTitle } from '../programs/program-impact';
-import type { DrillReport } from './drill-result';
 
 /** A part of a drill, in ms after the fault began. */
 export interface Phase {

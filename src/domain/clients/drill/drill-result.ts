@@ -1,27 +1,10 @@
 import { formatCount, formatDuration } from '../../model/format';
-import type { ProgramImpact } from '../../model/observed/program-impact';
-import { isText, joinTexts, type Text, text } from '../../model/text';
+import type { ClientImpact, DrillResult } from '../../model/observed/drill-report';
+import { joinTexts, type Text, text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
-import { isRecord } from '../../model/util/json';
-import { FAULT_KINDS, FAULTS, faultWords } from '../faults/faults';
-import { isProgramImpact } from '../programs/program-guards';
+import { FAULT_KINDS, faultWords } from '../faults/faults';
 import { wasObserved } from '../programs/program-impact';
-import { type DrillSettings, isDrillSettings } from './drill-settings';
-import type { DrillPlan } from './plan-drill';
-import { headlineSentences, isProgramRun, type ProgramRun } from './program-run';
-
-/** A period in which none of a client's writes were acknowledged. */
-export interface Outage {
-  /** ms after the fault began; slightly negative if the last write was acknowledged just before it. */
-  readonly fromMs: number;
-  readonly forMs: number;
-}
-
-/** An error that failed writes returned, and how often. */
-export interface WriteError {
-  readonly words: string;
-  readonly times: number;
-}
+import { headlineSentences } from './program-run';
 
 /** Length of the interval covered by one count of writes, ms. */
 export const COUNTED_MS = 100;
@@ -31,14 +14,6 @@ export const BEFORE_FAULT_MS = 1000;
 
 /** Three minutes of counts; later writes are not counted. */
 const MAX_COUNTS = 1800;
-
-/**
- * Acknowledged and failed writes per interval of {@link COUNTED_MS}, starting {@link BEFORE_FAULT_MS} before the fault.
- */
-export interface WriteCounts {
-  readonly acknowledged: readonly number[];
-  readonly failed: readonly number[];
-}
 
 /**
  * Counts events per interval of {@link COUNTED_MS}. All times are in ms on the same clock.
@@ -54,55 +29,6 @@ export function countMoments(moments: readonly number[], fault: number, end: num
     if (count !== undefined) counts[i] = count + 1;
   }
   return counts;
-}
-
-/** What a drill meant for the client that writes to one master, or to whichever node replaces it. */
-export interface ClientImpact {
-  /** Name of the master it wrote to at first. */
-  readonly master: string;
-  /** Waits long enough for a user to notice, in chronological order. */
-  readonly waits: readonly Outage[];
-  readonly acknowledged: number;
-  /** Acknowledged writes that were missing afterwards; undefined: no node could be asked. */
-  readonly lost: number | undefined;
-  readonly refusals: readonly WriteError[];
-  readonly writes: WriteCounts;
-}
-
-export interface DrillResult extends Pick<DrillPlan, 'shape' | 'fault' | 'victim' | 'rescue'> {
-  /** Set if the node was paused because it could not be disconnected alone. */
-  readonly pausesInstead?: boolean;
-  /** Set if the old master was out of the program's reach, so that its demotion was not delayed as usual. */
-  readonly demotedEarly?: boolean;
-  /** When the fault began, ms since 1970. */
-  readonly at: number;
-  /** How long the fault lasted, ms. */
-  readonly lastedMs: number;
-  readonly felt: readonly ClientImpact[];
-  /** The master that serves the first client's data afterwards; undefined: none. */
-  readonly masterAfter: string | undefined;
-  /** The topology's health at the end of the drill, if it was worse than before. */
-  readonly trouble: Text | undefined;
-  /** What it meant for the user's own programs; undefined in reports of versions that did not observe them. */
-  readonly programs?: readonly ProgramImpact[];
-  /** Set if a program was started for the drill. */
-  readonly run?: ProgramRun | undefined;
-  /** The server version, sizes and settings before the fault; undefined in reports of versions that did not record them. */
-  readonly settings?: DrillSettings | undefined;
-  /** What else the drill did or found, in whole sentences. */
-  readonly remarks?: readonly Text[];
-}
-
-/** An event and its time, in ms after the fault began. */
-export interface Occurrence {
-  readonly afterMs: number;
-  readonly what: Text;
-}
-
-/** A drill as stored in its timeline entry. It must hold all a report needs, because nothing else is kept. */
-export interface DrillReport extends DrillResult {
-  /** What happened between the fault and the end, in chronological order. */
-  readonly events: readonly Occurrence[];
 }
 
 /** The longest wait of any client, in ms; 0 if none was affected. */
@@ -249,38 +175,4 @@ const whyLost = (victim: string, masterAfter: string): Text =>
         victim,
       );
 
-const isArrayOf = (v: unknown, is: (one: unknown) => boolean): boolean => Array.isArray(v) && v.every(is);
-
-const isCount = (v: unknown): boolean => Number.isSafeInteger(v) && Number(v) >= 0;
-
-const isImpact = (v: unknown): boolean =>
-  isRecord(v) &&
-  typeof v.master === 'string' &&
-  isArrayOf(v.waits, (w) => isRecord(w) && Number.isFinite(w.fromMs) && Number.isFinite(w.forMs)) &&
-  isCount(v.acknowledged) &&
-  (v.lost === undefined || isCount(v.lost)) &&
-  isArrayOf(v.refusals, (r) => isRecord(r) && typeof r.words === 'string' && isCount(r.times)) &&
-  isRecord(v.writes) &&
-  isArrayOf(v.writes.acknowledged, isCount) &&
-  isArrayOf(v.writes.failed, isCount);
-
-/** Whether a value read from storage or a message is a drill report. */
-export const isDrillReport = (v: unknown): v is DrillReport =>
-  isRecord(v) &&
-  FAULTS.some((fault) => fault === v.fault) &&
-  typeof v.shape === 'string' &&
-  isRecord(v.victim) &&
-  typeof v.victim.id === 'string' &&
-  typeof v.victim.name === 'string' &&
-  isRecord(v.rescue) &&
-  (v.rescue.kind !== 'failover' || Number.isFinite(v.rescue.silenceMs)) &&
-  Number.isFinite(v.at) &&
-  Number.isFinite(v.lastedMs) &&
-  isArrayOf(v.felt, isImpact) &&
-  (v.masterAfter === undefined || typeof v.masterAfter === 'string') &&
-  (v.trouble === undefined || isText(v.trouble)) &&
-  (v.programs === undefined || isArrayOf(v.programs, isProgramImpact)) &&
-  (v.run === undefined || isProgramRun(v.run)) &&
-  (v.settings === undefined || isDrillSettings(v.settings)) &&
-  (v.remarks === undefined || isArrayOf(v.remarks, (remark) => isText(remark))) &&
-  isArrayOf(v.events, (e) => isRecord(e) && Number.isFinite(e.afterMs) && isText(e.what));
+export type { ClientImpact } from '../../model/observed/drill-report';

@@ -1,16 +1,17 @@
 import { capabilities } from '../../model/capabilities';
 import { exactDuration, formatDuration } from '../../model/format';
 import { sentinelViews } from '../../model/health/node-health';
+import type { ExpectedRecovery } from '../../model/observed/drill-report';
+import { FAULTS, type Fault } from '../../model/observed/drill-report';
 import { openSlots } from '../../model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Persistence, type Shape, sharesNetwork } from '../../model/spec';
 import { joinTexts, type Text, text } from '../../model/text';
 import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../../model/topology';
-import { type NodeRef, nodeRef } from '../../topologies/failover/failover-plan';
+import { nodeRef } from '../../topologies/failover/failover-plan';
 import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
 import { USUAL_FAULT_MS } from '../faults/fault-duration';
-import type { ExpectedRecovery } from '../faults/fault-kind';
-import { disconnects, FAULT_KINDS, FAULTS, type Fault, faultWords } from '../faults/faults';
+import { disconnects, FAULT_KINDS, faultWords } from '../faults/faults';
 import { neighborsOf } from '../faults/requirements';
 
 /** What a drill will do: cause one fault while clients write. */

@@ -1,9 +1,9 @@
 import { formatCount, formatDuration } from '../../model/format';
+import type { DrillResult } from '../../model/observed/drill-report';
 import type { ProgramImpact } from '../../model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../model/text';
 import { countRange, NOTICED_MS, programVerdict, wasObserved, worstFirst } from '../programs/program-impact';
 import { programsOutcome } from '../programs/programs-outcome';
-import type { DrillResult } from './drill-result';
 import { headlineSentences, runProblems } from './program-run';
 
 /** The programs about which a drill says something, the worst first. */

@@ -1,6 +1,6 @@
+import { FAULTS, type Fault } from '../../model/observed/drill-report';
 import { isText, type Text } from '../../model/text';
 import { isRecord } from '../../model/util/json';
-import { FAULTS, type Fault } from '../faults/faults';
 import { areProgramPositions, type ProgramPosition } from '../programs/forwarded/program-positions';
 
 /** `starting`: a program was started for the drill, and does not work yet. `fault`: the fault has taken effect. */

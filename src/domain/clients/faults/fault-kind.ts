@@ -1,3 +1,5 @@
+import type { ExpectedRecovery } from '../../model/observed/drill-report';
+import type { MemorySettings, Remembered, SaveSettings } from '../../model/observed/interrupted-drill';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import type { Persistence, Shape } from '../../model/spec';
 import type { Text, TextArg } from '../../model/text';
@@ -71,43 +73,12 @@ export interface FaultWords {
   readonly done: (node: string) => Text;
 }
 
-/** The part of a drill's stored record that faults need to be undone. */
-export interface Remembered {
-  /** The node's settings for its memory before a drill that fills it. */
-  readonly memory?: MemorySettings | undefined;
-  /** The settings that matter for snapshots before a drill that makes one fail. */
-  readonly saving?: SaveSettings | undefined;
-}
-
-/** The values of `maxmemory` and `maxmemory-policy`. */
-export interface MemorySettings {
-  readonly limit: string;
-  readonly policy: string;
-}
-
-/** What a server needs to save its data, and to refuse writes if it cannot. */
-export interface SaveSettings {
-  /** The value of `save`. */
-  readonly points: string;
-  /** How many processes the container may have; -1: any number. */
-  readonly processes: number;
-}
-
 export interface DataFacts {
   readonly isMaster: boolean;
   readonly persistence: Persistence;
   /** Whether the node is a master without a replica that has its data. */
   readonly hasOnlyCopy: boolean;
 }
-
-/** What restores service while a node is away, as far as a snapshot tells. */
-export type ExpectedRecovery =
-  /** Writing clients do not need the node. */
-  | { readonly kind: 'unneeded'; readonly expect: Text }
-  /** A replica takes over a few seconds after the master has been silent for `silenceMs`. */
-  | { readonly kind: 'failover'; readonly expect: Text; readonly silenceMs: number }
-  /** Nothing: clients wait until the node is back. */
-  | { readonly kind: 'none'; readonly expect: Text };
 
 /** What a fault can do to its node. `operations/drill/victim.ts` does it. */
 export interface Victim {

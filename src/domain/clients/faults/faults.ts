@@ -1,3 +1,4 @@
+import type { Fault } from '../../model/observed/drill-report';
 import { busy } from './busy';
 import { cannotSave } from './cannot-save';
 import { cutOff } from './cut-off';
@@ -9,22 +10,6 @@ import { kill } from './kill';
 import { machine } from './machine';
 import { restart } from './restart';
 import { slow } from './slow';
-
-/** The faults that a drill can cause, in the order in which they are offered. Stored reports have these names. */
-export const FAULTS = [
-  'kill',
-  'freeze',
-  'cutOff',
-  'restart',
-  'full',
-  'busy',
-  'slow',
-  'cannotSave',
-  'flaky',
-  'machine',
-] as const;
-
-export type Fault = (typeof FAULTS)[number];
 
 export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   kill,

@@ -1,6 +1,7 @@
+import type { ExpectedRecovery } from '../../model/observed/drill-report';
 import type { NodeSnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
-import type { ExpectedRecovery, FaultKind } from './fault-kind';
+import type { FaultKind } from './fault-kind';
 import { needsMaster } from './requirements';
 
 export const writesFail = ({ name }: NodeSnapshot): ExpectedRecovery => ({

@@ -1,21 +1,11 @@
 import { formatCount, formatDuration } from '../../model/format';
 import type { ProgramIdentity, ProgramImpact } from '../../model/observed/program-impact';
+import { OUTCOMES } from '../../model/observed/program-impact';
 import { TERMINAL_NAME } from '../../model/parse/client-list';
-import type { Shape } from '../../model/spec';
 import { joinTexts, type Text, text } from '../../model/text';
 import { bullQueueOf } from './bullmq';
 import { describeLock } from './locks/stuck-lock';
 import { describeChanged, describeStopped } from './work/work-report';
-
-/** What an event meant for the user's programs, as stored in its timeline entry. */
-export interface ProgramsReport {
-  /** When it happened, ms since 1970. Identifies the report. */
-  readonly at: number;
-  /** What happened, such as a failover. */
-  readonly cause: Text;
-  readonly shape: Shape;
-  readonly programs: readonly ProgramImpact[];
-}
 
 /** Shorter interruptions cannot be told from the time between two samples. ms */
 export const NOTICED_MS = 700;
@@ -51,8 +41,6 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
     (missingConnections && name === '');
   return isDoubtful ? 'unknown' : 'survived';
 }
-
-export const OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];
 
 const rankOf = (program: ProgramImpact): number =>
   OUTCOMES.indexOf(program.outcome) + (programVerdict(program) === 'failed' ? 0 : OUTCOMES.length);

@@ -4,12 +4,12 @@ import { isBelow, type MisannouncedEvidence } from '../../model/observed/evidenc
 import { placeOf } from '../../model/rules/address-place';
 import type { Repair } from '../../model/rules/remedy';
 import { formatSlots } from '../../model/slot-ranges';
-import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { ClusterPeer, ClusterView, NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
 import { hostOf, isMasterElsewhere, masterOf, observedRole, topologyStructure } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { hasAllKeysOf } from '../../topologies/copies/compare-replies';
-import { type NodeRef, nodeRef } from '../../topologies/failover/failover-plan';
+import { nodeRef } from '../../topologies/failover/failover-plan';
 import { failingOver, promotions } from '../../topologies/failover/plan-failover';
 import { send, wakeSteps } from './by-hand';
 import { noRepair, onceEach, type Planned, plan, promoteStep, type RepairStep } from './repair-plan';

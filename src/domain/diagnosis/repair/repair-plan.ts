@@ -8,17 +8,12 @@ import { MASK, maskCommand } from '../../model/mask';
 import type { BundledModules } from '../../model/observed/evidence';
 import type { Repair } from '../../model/rules/remedy';
 import { formatSlots, type SlotRange } from '../../model/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { containerOf, masterOf, observedRole } from '../../model/topology';
 import type { Overwrite } from '../../topologies/copies/compare-replies';
 import { READ_CERTIFICATES } from '../../topologies/create/tls';
-import {
-  type NodeRef,
-  nodeRef,
-  type RedisCommand,
-  type SwitchPlan,
-} from '../../topologies/failover/failover-plan';
+import { nodeRef, type RedisCommand, type SwitchPlan } from '../../topologies/failover/failover-plan';
 
 /** The steps of a repair, in order. After every step, the repair can be interrupted and planned again. */
 export interface RepairPlan {

@@ -4,14 +4,13 @@ import { machinesOf } from '../../model/machines';
 import type { Repair } from '../../model/rules/remedy';
 import { majorityOf } from '../../model/sizes';
 import { countSlots } from '../../model/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { isReadOnly } from '../../model/sources';
 import { type Text, text } from '../../model/text';
 import { masterOf, observedRole, votingMasters } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { vitalMachines } from '../../topologies/create/placement';
 import {
-  type NodeRef,
   nodeRef,
   REWRITE,
   type RedisCommand,

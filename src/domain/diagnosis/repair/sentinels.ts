@@ -1,10 +1,10 @@
 import { isAddress, isLocalhost } from '../../model/addresses/addresses';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../model/parse/sentinel';
 import type { Repair } from '../../model/rules/remedy';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { nodeAt, observedRole, onlyMaster, seenByMaster } from '../../model/topology';
-import { type NodeRef, nodeRef, type RedisCommand } from '../../topologies/failover/failover-plan';
+import { nodeRef, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { failingOver } from '../../topologies/failover/plan-failover';
 import { isBeforePromotion, resetCommand } from '../../topologies/failover/sentinel-reset';
 import { cannotComeUp } from '../links/check-link';

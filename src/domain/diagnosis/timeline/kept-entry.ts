@@ -1,4 +1,4 @@
-import { isTimelineEntry, type TimelineEntry } from './entry';
+import type { TimelineEntry } from './entry';
 
 /** An entry as it is kept for other windows, each of which adds what it knows. */
 export interface KeptEntry {
@@ -10,14 +10,6 @@ export interface KeptEntry {
   /** Whether it also says what only its own process knows, such as the result of an operation. */
   readonly unique: boolean;
 }
-
-/** An entry of which nothing else is known, as earlier versions stored it. */
-export const entryAlone = (entry: TimelineEntry): KeptEntry => ({
-  entry,
-  revision: 0,
-  observed: [],
-  unique: true,
-});
 
 /** Two windows may observe the same thing this far apart, ms. */
 const APART_MS = 15_000;
@@ -59,17 +51,4 @@ export function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntr
   const isItsFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
   if (isItsFailover && told.some(([what]) => PROMOTION.test(what))) return true;
   return told.length * 2 > observed.length;
-}
-
-/** Whether a value read from an engine is a kept entry. */
-export function isKeptEntry(value: unknown): value is KeptEntry {
-  if (typeof value !== 'object' || value === null) return false;
-  const { entry, revision, observed, unique } = value as Partial<Record<keyof KeptEntry, unknown>>;
-  return (
-    isTimelineEntry(entry) &&
-    Number.isFinite(revision) &&
-    typeof unique === 'boolean' &&
-    Array.isArray(observed) &&
-    observed.every((one) => Array.isArray(one) && typeof one[0] === 'string' && Number.isFinite(one[1]))
-  );
 }

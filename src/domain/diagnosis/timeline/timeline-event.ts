@@ -1,5 +1,5 @@
-import type { DrillReport } from '../../clients/drill/drill-result';
-import type { ProgramsReport } from '../../clients/programs/program-impact';
+import type { DrillReport } from '../../model/observed/drill-report';
+import type { ProgramsReport } from '../../model/observed/program-impact';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../../model/slot-ranges';
 import type { Move } from '../../model/slots/move';
 import { nameList, type Text, text } from '../../model/text';

@@ -1,4 +1,4 @@
-import type { Occurrence } from '../../clients/drill/drill-result';
+import type { Occurrence } from '../../model/observed/drill-report';
 import { deepEqual } from '../../model/util/deep-equal';
 import { filedAt, type TimelineChange, type TimelineEntry } from './entry';
 import {

@@ -1,3 +1,6 @@
+import type { Shape } from '../spec';
+import type { Text } from '../text';
+
 /** What was seen of a user's program during an event. Operations and their results carry it. */
 
 /** What tells programs apart. Connections that have all of it in common belong to one program. */
@@ -183,3 +186,15 @@ export interface ProgramImpact extends ProgramIdentity {
   /** Set if one of its connections could not be followed. */
   readonly unreadable?: boolean | undefined;
 }
+
+/** What an event meant for the user's programs, as stored in its timeline entry. */
+export interface ProgramsReport {
+  /** When it happened, ms since 1970. Identifies the report. */
+  readonly at: number;
+  /** What happened, such as a failover. */
+  readonly cause: Text;
+  readonly shape: Shape;
+  readonly programs: readonly ProgramImpact[];
+}
+
+export const OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];

@@ -1,19 +1,10 @@
 import type { Check } from '../../model/checks';
 import { atLeast } from '../../model/images/server-version';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { hostOf } from '../../model/topology';
 import { deepEqual } from '../../model/util/deep-equal';
 import type { Overwrite } from '../copies/compare-replies';
-
-/** A node as commands refer to it. */
-export interface NodeRef {
-  readonly id: string;
-  readonly name: string;
-  /** Address on the topology's network. That of a new master may be a hostname. */
-  readonly ip: string;
-  readonly port: number;
-}
 
 /**
  * How a master hands over.
@@ -316,3 +307,5 @@ export interface FailoverOutcome {
   /** The final checks that all nodes agree, with evidence. */
   readonly checks: readonly Check[];
 }
+
+export type { NodeRef } from '../../model/snapshot';

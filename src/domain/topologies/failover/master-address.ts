@@ -1,8 +1,8 @@
 import { isAddress } from '../../model/addresses/addresses';
 import { sentinelViews } from '../../model/health/node-health';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { hostOf, isAt, observedRole, seenByMaster } from '../../model/topology';
-import { type NodeRef, nodeRef } from './failover-plan';
+import { nodeRef } from './failover-plan';
 
 type Address = Pick<NodeRef, 'ip' | 'port'>;
 

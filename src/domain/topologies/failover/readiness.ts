@@ -9,8 +9,8 @@ import {
 import { formatBytes } from '../../model/format';
 import { fitsLikeItsMaster, hasSameLimit, memoryOf, whenFull } from '../../model/memory-limits';
 import { serverFacts } from '../../model/parse/info';
+import type { NodeRef } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import type { NodeRef } from './failover-plan';
 
 /** What a data node reports right before a failover. */
 export interface Participant extends ServerSettings {

@@ -3,7 +3,7 @@ import { majorityOf, quorumRemarks } from '../../model/sizes';
 import { countSlots, formatSlots, type SlotRange } from '../../model/slot-ranges';
 import type { Move } from '../../model/slots/move';
 import { openSlots } from '../../model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import {
   containerOf,
@@ -16,7 +16,7 @@ import {
   votingMasters,
 } from '../../model/topology';
 import { vitalMachines } from '../create/placement';
-import { type FailoverStep, type NodeRef, nodeRef } from '../failover/failover-plan';
+import { type FailoverStep, nodeRef } from '../failover/failover-plan';
 import { failingOver, successorIn } from '../failover/plan-failover';
 import { planMoves } from '../migration/plan-migration';
 import { lastCopyLoss } from './last-copy';

@@ -1,8 +1,8 @@
 import type { Memento } from 'vscode';
 import { possibleFaults } from '../../../domain/clients/drill/plan-drill';
-import type { Fault } from '../../../domain/clients/faults/faults';
 import type { OldConnections } from '../../../domain/clients/programs/old-connections';
 import { existing, Failure } from '../../../domain/model/failure';
+import type { Fault } from '../../../domain/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../../domain/model/snapshot';
 import type { Shape } from '../../../domain/model/spec';
 import { type Text, text } from '../../../domain/model/text';

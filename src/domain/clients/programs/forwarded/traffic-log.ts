@@ -1,6 +1,7 @@
+import type { Fault } from '../../../model/observed/drill-report';
 import { KNOWN_WAITING } from '../../../model/parse/command-flags';
 import { getOrCreate } from '../../../model/util/cache';
-import { type Fault, silences } from '../../faults/faults';
+import { silences } from '../../faults/faults';
 import { ClientOptions } from '../client-options';
 import type { ConnectionListener, ForwardedCommand } from '../exchange';
 import { LockLog } from '../locks/lock-log';

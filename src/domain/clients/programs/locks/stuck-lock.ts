@@ -1,9 +1,6 @@
 import { formatDuration } from '../../../model/format';
 import type { StuckLock } from '../../../model/observed/program-impact';
 import { type Text, text } from '../../../model/text';
-import { isRecord } from '../../../model/util/json';
-
-const STATES: readonly StuckLock['state'][] = ['blocked', 'monopolized', 'held'];
 
 function expiryOf({ expiresInMs, state }: StuckLock): Text {
   if (expiresInMs === undefined) return text('its expiry could not be read');
@@ -18,10 +15,3 @@ export const describeLock = (lock: StuckLock): Text =>
   lock.state === 'blocked'
     ? text('{0} has stayed locked since the fault, and {1}', lock.key, expiryOf(lock))
     : text('{0} stays locked by one client, and {1}', lock.key, expiryOf(lock));
-
-/** Whether a value read from storage or a message is a stuck lock. */
-export const isStuckLock = (v: unknown): v is StuckLock =>
-  isRecord(v) &&
-  typeof v.key === 'string' &&
-  STATES.some((state) => state === v.state) &&
-  Number.isFinite(v.expiresInMs ?? 0);

@@ -1,0 +1,41 @@
+/** Building blocks for checking unknown values where zod must not be loaded. */
+
+import { isRecord } from './json';
+
+export type Guard = (value: unknown) => boolean;
+
+export const isString = (value: unknown): value is string => typeof value === 'string';
+export const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean';
+export const isNumber = (value: unknown): value is number => Number.isFinite(value);
+
+export function optional(is: Guard): Guard {
+  return (value) => value === undefined || is(value);
+}
+
+export function oneOf(values: readonly unknown[]): Guard {
+  return (value) => values.includes(value);
+}
+
+export function matching(pattern: RegExp): Guard {
+  return (value) => isString(value) && pattern.test(value);
+}
+
+export function listOf(is: Guard): Guard {
+  return (value) => Array.isArray(value) && value.every((item) => is(item));
+}
+
+export function recordOf(is: Guard): Guard {
+  return (value) => isRecord(value) && Object.values(value).every((item) => is(item));
+}
+
+/** An object whose fields pass their guards. Other fields are not looked at. */
+export function objectWith<T = Record<string, unknown>>(
+  guards: NoInfer<{ readonly [Field in keyof T]?: Guard }>,
+): (value: unknown) => value is T {
+  const fields = Object.entries(guards as Record<string, Guard>);
+  return (value): value is T => isRecord(value) && fields.every(([field, is]) => is(value[field]));
+}
+
+/** The same guard for several fields of {@link objectWith}. */
+export const each = <Field extends string>(is: Guard, ...fields: Field[]): Record<Field, Guard> =>
+  Object.fromEntries(fields.map((field) => [field, is])) as Record<Field, Guard>;

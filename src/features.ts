@@ -1,6 +1,5 @@
 // The one place at which the core and the earlier folders are handed what they need of later ones.
 import type { Application, ClosableApplication, Features } from './app/application';
-import { undoInterruptedDrills } from './app/drill/interrupted-drills';
 import { TopologyLocks } from './app/locks/topology-locks';
 import { advance } from './domain/model/exercise/progress';
 import { Diagnostics } from './monitor/diagnostics';
@@ -11,19 +10,23 @@ import { EngineSession, EngineSessions } from './monitor/engine-sessions';
 import { ExerciseVolumes } from './monitor/exercise-volumes';
 import { Migrations } from './operations/migration/running-migrations';
 
-const programs = () => import('./app/programs/programs');
+const onDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
 
 export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
   createDiscoverer: (options) => new Discovery(options),
   createDiagnoser: (source, isMoving) => new Diagnostics(source, isMoving),
   advanceExercise: advance,
-  keepExercises: (monitor, diagnostics) => new ExerciseVolumes(monitor, diagnostics),
-  undoInterruptedDrills,
-  // Few commands need the rest, so it is loaded on demand.
-  observePrograms: async (...args) => (await programs()).observingPrograms(...args),
-  programNames: async (...args) => (await programs()).programNames(...args),
-  recordAction: async (...args) => (await import('./app/exercise/record-action')).recordingAction(...args),
-  nextStartOf: async (...args) => (await import('./app/compose/next-start')).nextStartOf(...args),
+  keepExercises: (monitor, diagnostics) =>
+    new ExerciseVolumes(monitor, diagnostics, async (id) => (await onDemand()).collectEvidence(monitor, id)),
+  // Every command looks for interrupted drills, and hardly any finds one.
+  undoInterruptedDrills: async (app, ...rest) =>
+    app.monitor.store.interruptedDrills.length > 0
+      ? (await onDemand()).undoInterruptedDrills(app, ...rest)
+      : [],
+  observePrograms: async (...args) => (await onDemand()).observingPrograms(...args),
+  programNames: async (...args) => (await onDemand()).programNames(...args),
+  recordAction: async (...args) => (await onDemand()).recordingAction(...args),
+  nextStartOf: async (...args) => (await onDemand()).nextStartOf(...args),
 };
 
 export const createMonitor = (options: EngineMonitorOptions): EngineMonitor =>

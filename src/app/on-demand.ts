@@ -4,5 +4,4 @@
 export { imageForSources } from '../operations/backup/image-for-sources';
 export { endLeftLockouts } from '../operations/lockout/admit-clients';
 export { findData, importData } from './backup/backup';
-export { runOperation } from './run-operation';
 export { loadTopologyFile } from './topology-file/load-topology-file';

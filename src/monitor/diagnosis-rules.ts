@@ -11,3 +11,4 @@ export { AddressSurvey } from './addresses/address-survey';
 export { accessAfter, walkAsClient } from './client-walk';
 export { gatherEvidence } from './collect-evidence';
 export { PodSurvey } from './kubernetes/pod-survey';
+export * from './timeline-rules';

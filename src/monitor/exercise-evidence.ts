@@ -22,7 +22,7 @@ interface Collection {
 const collections = new WeakMap<Transcript, Collection>();
 
 /** Records what the servers now show and the report still lacks. What fails is logged, and tried again next time. */
-export function recordEvidence(monitor: Monitor, topologyId: string): Promise<void> {
+function recordEvidence(monitor: Monitor, topologyId: string): Promise<void> {
   const own = getOrCreate(collections, transcriptOf(monitor, topologyId), () => ({
     collected: new Set<string>(),
     turn: Promise.resolve(),
@@ -66,4 +66,9 @@ async function record(
       ...(i === 0 && { layout: layoutOf(topology) }),
     });
   collected.add(id);
+}
+
+/** Records what an exercise's report needs of the present state. Await it before anything that may end that state. */
+export async function collectEvidence(monitor: Monitor, topologyId: string): Promise<void> {
+  if (monitor.store.get(topologyId)?.exercise) await recordEvidence(monitor, topologyId);
 }

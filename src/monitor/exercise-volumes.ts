@@ -34,19 +34,18 @@ export async function listExercises(engine: Engine, store: Store): Promise<Exerc
   );
 }
 
-/** Records what an exercise's report needs of the present state. Await it before anything that may end that state. */
-export async function collectEvidence(monitor: Monitor, topologyId: string): Promise<void> {
-  if (monitor.store.get(topologyId)?.exercise)
-    await (await import('./exercise-evidence')).recordEvidence(monitor, topologyId);
-}
-
 /** Writes the progress that this process sees to the engine, with the replies that show why a step was ticked. */
 export class ExerciseVolumes {
   readonly #monitor: Monitor;
   #writing: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
-  constructor(monitor: Monitor & TopologySource, diagnostics: Diagnoser) {
+  /** @param onStep records the evidence of a topology whose progress has been written */
+  constructor(
+    monitor: Monitor & TopologySource,
+    diagnostics: Diagnoser,
+    onStep: (topologyId: string) => Promise<void>,
+  ) {
     this.#monitor = monitor;
     const stopWriting = monitor.store.onProgress((id) => {
       const topology = monitor.store.get(id);
@@ -54,7 +53,7 @@ export class ExerciseVolumes {
         .then(async () => {
           if (!topology?.exercise || !monitor.store.get(id)) return;
           await writeExercise(await monitor.connect(), topology, topology.exercise);
-          await collectEvidence(monitor, id);
+          await onStep(id);
         })
         .catch((error: unknown) => monitor.log.warn(`progress of an exercise: ${errorMessage(error)}`));
     });

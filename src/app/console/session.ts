@@ -26,7 +26,7 @@ import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { dataNodes } from '../../domain/model/topology';
 import { getOrCreate } from '../../domain/model/util/cache';
-import { collectEvidence } from '../../monitor/exercise-volumes';
+import { collectEvidence } from '../../monitor/exercise-evidence';
 import { type Transcript, transcriptOf } from '../../monitor/transcript';
 import { ConsoleConnection } from '../../redis/console-connection';
 import type { Target } from '../../redis/dial';

@@ -2,7 +2,9 @@ import { Cancelled, errorMessage } from '../../domain/model/failure';
 import type { InterruptedDrill } from '../../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
+import { undoInterruptedDrill as undo } from '../../operations/drill/undo-interrupted-drill';
 import type { Application } from '../application';
+import { runOperation } from '../run-operation';
 import { drillsOf } from '../topologies';
 
 /**
@@ -40,9 +42,6 @@ export async function undoInterruptedDrill(
 ): Promise<Text | undefined> {
   const { topology, node } = app.monitor.store.findNode(drill.node) ?? {};
   if (!topology || !node) return undefined;
-  // Loaded on demand: every command looks for interrupted drills, and hardly any finds one.
-  const { runOperation } = await import('../on-demand');
-  const { undoInterruptedDrill: undo } = await import('../../operations/drill/undo-interrupted-drill');
   const doing = text('Restoring {0} after an interrupted failure drill', node.name);
   const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
     undo(app.monitor, drill, own),

@@ -1,5 +1,5 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { collectEvidence } from '../../monitor/exercise-volumes';
+import { collectEvidence } from '../../monitor/exercise-evidence';
 import { type Monitor, transcriptOf } from '../../monitor/transcript';
 
 /**

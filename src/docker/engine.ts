@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { Agent, type AgentOptions, type ClientRequestArgs, get } from 'node:http';
+import { Agent, type AgentOptions, type ClientRequestArgs, get, type IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { inspect } from 'node:util';
 import type Dockerode from 'dockerode';
@@ -43,14 +43,14 @@ export class Connections extends Agent {
   /**
    * Checks whether the engine responds, always over the same connection. After a laptop changes networks, new
    * connections work while existing ones stay silent forever.
-   * @returns the time on the engine's clock, ms since 1970 in whole seconds; NaN if the reply does not include it
+   * @returns the headers of the reply
    * @throws Error if there is no reply
    */
-  ping(signal: AbortSignal): Promise<number> {
+  ping(signal: AbortSignal): Promise<IncomingHttpHeaders> {
     return new Promise((resolve, reject) => {
       // VS Code's proxy support checks the socket path (connect-engine.ts).
       const asked = { socketPath: '/', path: '/_ping', agent: this.#pinging, signal };
-      get(asked, (reply) => resolve(Date.parse(reply.resume().headers.date ?? ''))).once('error', reject);
+      get(asked, (reply) => resolve(reply.resume().headers)).once('error', reject);
     });
   }
 
@@ -111,6 +111,19 @@ export class Connections extends Agent {
 /** Precision with which an engine's clock can be read, ms. */
 const CLOCK_MS = 2000;
 
+/** The newest version of Docker's API whose changes we have checked is 1.55. */
+const NEWEST_API_MINOR = 55;
+
+/**
+ * The version of the API to speak: the newest that both sides know. No fixed one would do, because Docker 20.10 ends at
+ * 1.41 and Docker 29 begins at 1.44.
+ * @param offered from the reply to a ping. A proxy may drop it; the engine then uses its newest.
+ */
+function commonApiVersion(offered: unknown): string | undefined {
+  const [, minor] = /^1\.(\d+)$/.exec(String(offered)) ?? [];
+  return minor && `v1.${Math.min(Number(minor), NEWEST_API_MINOR)}`;
+}
+
 /** A Docker engine. The constructor does not connect. */
 export class Engine {
   readonly id: string;
@@ -169,11 +182,14 @@ export class Engine {
   doubt(_machine: string): void {}
 
   /**
-   * Checks whether the engine responds, and updates the difference between the clocks.
+   * Checks whether the engine responds, and updates the version of the API and the difference between the clocks.
    * @throws Error if there is no reply
    */
   async ping(signal: AbortSignal): Promise<void> {
-    const aheadMs = (await this.connections.ping(signal)) - Date.now();
+    const headers = await this.connections.ping(signal);
+    // docker-modem puts it before the path of each request. The published type lacks it.
+    Object.assign(this.docker.modem, { version: commonApiVersion(headers['api-version']) });
+    const aheadMs = Date.parse(headers.date ?? '') - Date.now();
     // The reply has whole seconds and takes a while to arrive, so smaller differences mean nothing.
     if (Math.abs(aheadMs - this.#aheadMs) > CLOCK_MS) this.#aheadMs = aheadMs;
   }

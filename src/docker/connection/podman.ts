@@ -11,7 +11,7 @@ export async function isPodman(engine: Engine, abortSignal: AbortSignal): Promis
   if (engine.endpoint.members || engine.dockerVersion !== undefined || notPodman.has(engine)) return false;
   const ping = { method: 'GET', path: '/_ping', isStream: true, statusCodes: { 200: true }, abortSignal };
   try {
-    const reply = (await dial(engine, ping)) as IncomingMessage;
+    const reply = (await dial(engine.docker.modem, ping)) as IncomingMessage;
     if ('libpod-api-version' in reply.resume().headers) return true;
   } catch (error) {
     // A proxy that passes on only some requests. Docker's API works with every engine.
@@ -31,17 +31,21 @@ export async function removeAtOnce(
   withVolumes: boolean,
   abortSignal: AbortSignal,
 ): Promise<void> {
-  await dial(engine, {
+  // Podman's own API has versions of its own.
+  const modem: Modem = Object.create(engine.docker.modem, { version: { value: 'v4.0.0' } });
+  await dial(modem, {
     method: 'DELETE',
-    path: `/v4.0.0/libpod/containers/${encodeURIComponent(id)}?`,
+    path: `/libpod/containers/${encodeURIComponent(id)}?`,
     options: { force: true, timeout: 0, volumes: withVolumes },
     statusCodes: { 200: true, 204: true },
     abortSignal,
   });
 }
 
-function dial(engine: Engine, options: Parameters<Engine['docker']['modem']['dial']>[0]): Promise<unknown> {
+type Modem = Engine['docker']['modem'];
+
+function dial(modem: Modem, options: Parameters<Modem['dial']>[0]): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    engine.docker.modem.dial(options, (error, reply) => (error ? reject(error) : resolve(reply)));
+    modem.dial(options, (error, reply) => (error ? reject(error) : resolve(reply)));
   });
 }

@@ -1,34 +1,18 @@
 /** Keeps compiled code for the next start, as Node does for npm. Compiling is a quarter of the time of a short command. */
-import { lstatSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import Module, { createRequire } from 'node:module';
+import { lstatSync, mkdirSync, statSync } from 'node:fs';
+import Module from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { Script } from 'node:vm';
+import { join } from 'node:path';
 
-/** What Node has from version 22.8 on, and the private method that earlier versions compile a module with. */
-interface ModuleLoader {
-  enableCompileCache?(folder: string): unknown;
-  readonly prototype: { _compile(this: Module, source: string, file: string): unknown };
-}
-
-const loader = Module as unknown as ModuleLoader;
-
-/** Applies to the files that are loaded afterwards. Without a usable folder, they are compiled each time. */
+/** Applies to the files that are loaded afterwards. Before Node 22.8, or without a usable folder, it does nothing. */
 export function enableCompileCache(): void {
-  if (process.env.NODE_DISABLE_COMPILE_CACHE) return;
-  // Node does not check who owns its default folder.
-  const folder = attempt(privateFolder);
-  if (folder === undefined) return;
-  if (loader.enableCompileCache) loader.enableCompileCache(folder);
-  else cacheIn(folder);
-}
-
-/** A full or read-only disk only costs time, so the cache's errors are not the command's. */
-function attempt<T>(useCache: () => T): T | undefined {
+  if (process.env.NODE_DISABLE_COMPILE_CACHE || !Module.enableCompileCache) return;
   try {
-    return useCache();
+    // Node does not check who owns its default folder.
+    const folder = privateFolder();
+    if (folder !== undefined) Module.enableCompileCache(folder);
   } catch {
-    return undefined;
+    // A full or read-only disk only costs time, so the cache's errors are not the command's.
   }
 }
 
@@ -48,38 +32,4 @@ function privateFolder(): string | undefined {
   // On Windows, each user has a temporary folder of their own.
   const isPrivate = uid === undefined || (found.uid === uid && (found.mode & 0o077) === 0);
   return found.isDirectory() && isPrivate ? folder : undefined;
-}
-
-const HASH_BYTES = 32;
-
-function cacheIn(folder: string): void {
-  // Not imported above, because it would slow down `--version`.
-  const { createHash }: typeof import('node:crypto') = createRequire(__filename)('node:crypto');
-  const hashOf = (content: string | Buffer): Buffer => createHash('sha256').update(content).digest();
-  // V8 checks neither that the data belongs to the source, nor that it is intact.
-  const read = (path: string): Buffer | undefined => {
-    const stored = readFileSync(path);
-    const data = stored.subarray(HASH_BYTES);
-    return hashOf(data).equals(stored.subarray(0, HASH_BYTES)) ? data : undefined;
-  };
-  const write = (path: string, data: Buffer): void => {
-    writeFileSync(`${path}.${process.pid}`, Buffer.concat([hashOf(data), data]));
-    renameSync(`${path}.${process.pid}`, path);
-  };
-
-  const uncached = new Map<string, Script>();
-  const compile = loader.prototype._compile;
-  loader.prototype._compile = function (source, file) {
-    if (dirname(file) !== __dirname) return compile.call(this, source, file);
-    const path = join(folder, hashOf(source).toString('hex'));
-    const cachedData = attempt(() => read(path));
-    const script = new Script(Module.wrap(source), { filename: file, cachedData });
-    if (!cachedData || script.cachedDataRejected) uncached.set(path, script);
-    const require = (id: string): unknown => this.require(id);
-    return script.runInThisContext().call(this.exports, this.exports, require, this, file, __dirname);
-  };
-  // At the end, the data also has the functions that were compiled when they were first called.
-  process.once('exit', () => {
-    for (const [path, script] of uncached) attempt(() => write(path, script.createCachedData()));
-  });
 }

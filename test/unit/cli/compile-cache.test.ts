@@ -1,14 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import {
-  chmodSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
@@ -44,33 +35,9 @@ function program({ hasOwnCache = false } = {}) {
   };
 }
 
-test('the second start uses what the first has compiled, but not for other code of the same length', () => {
-  const { run, files } = program();
-  expect(run('one')).toBe('one');
-  const [cached = ''] = files();
-  const { ino } = statSync(cached);
-  expect(run('one')).toBe('one');
-  expect(files().map((file) => statSync(file).ino)).toEqual([ino]);
-  expect(run('two')).toBe('two');
-});
-
-test('a damaged cache is replaced', () => {
-  const { run, files } = program();
-  run('one');
-  const [cached = ''] = files();
-  const damaged = Buffer.from(readFileSync(cached, 'latin1').replace('one', 'bad'), 'latin1');
-  expect(damaged.equals(readFileSync(cached))).toBe(false);
-  writeFileSync(cached, damaged);
-  expect(run('one')).toBe('one');
-  expect(readFileSync(cached, 'latin1')).not.toContain('bad');
-});
-
-test('a folder that others can write to is not used', { tags: ['posix'] }, () => {
-  const { run, files, folder } = program();
-  run('one');
-  chmodSync(folder(), 0o777);
-  expect(run('two')).toBe('two');
-  expect(files()).toHaveLength(1);
+test('a Node without a cache of its own runs the program, and leaves nothing', () => {
+  const { run, temporary } = program();
+  expect([run('one'), readdirSync(temporary)]).toEqual(['one', []]);
 });
 
 test('Node’s own cache is private, and not in its shared default folder', { tags: ['posix'] }, () => {

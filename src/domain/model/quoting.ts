@@ -46,22 +46,56 @@ export const configString = (value: string): string =>
 const byte = (char: string): string =>
   char > '\x7f' ? char : `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
-/** Splits a line of a server's configuration file into words (`sdssplitargs` in its sds.c). */
-export const configWords = (line: string): string[] =>
-  [...line.matchAll(/"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|(\S+)/g)].map(
-    ([, double, single, bare]) =>
-      double?.replace(/((?:\\x[0-9a-f]{2})+)|\\(.)/gi, unescaped) ??
-      single?.replaceAll("\\'", "'") ??
-      bare ??
-      '',
-  );
+/** A stretch of a word, with its place in the line. */
+interface Piece {
+  readonly start: number;
+  readonly end: number;
+  /** Bytes if it consists of hex escapes, as CONFIG REWRITE writes all that is beyond ASCII. */
+  readonly value: string | Uint8Array;
+}
+
+export interface SplitWord {
+  readonly start: number;
+  readonly end: number;
+  readonly pieces: readonly Piece[];
+  /** A quote is not closed at its end, so a server would refuse the line. The word is then taken as it is written. */
+  readonly isMalformed: boolean;
+}
+
+/** A quote may open in the middle of a word, but must close at its end. The last group is a word that breaks this rule. */
+const WORD =
+  /(?=[^ \t-\r])(?:([^ \t\r\n"']*)(?:("(?:[^"\\]|\\.)*"|'(?:\\'|\\(?!')|[^'\\])*')(?![^ \t-\r])|(?![^ \t\r\n]))|([^ \t\r\n]+))/gs;
+
+/** The groups are hex escapes, which single quotes lack, and an escaped character. */
+const IN_DOUBLE_QUOTES = /((?:\\x[\da-fA-F]{2})+)|\\(.)|[^\\]+/gsu;
+const IN_SINGLE_QUOTES = /(?!)()|\\(')|\\|[^\\]+/g;
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
-/** CONFIG REWRITE escapes every byte beyond ASCII as a hex number. */
-const unescaped = (_: string, bytes: string | undefined, char = ''): string =>
-  bytes === undefined
-    ? (ESCAPES[char] ?? char)
-    : new TextDecoder().decode(
-        Uint8Array.from(bytes.match(/[0-9a-f]{2}/gi) ?? [], (hex) => Number.parseInt(hex, 16)),
-      );
+/** Splits a line as a server and redis-cli do (`sdssplitargs` in their sds.c). */
+export function* splitWords(line: string): Generator<SplitWord> {
+  for (const { 0: written, 1: bare = written, 2: quoted, 3: malformed, index: start } of line.matchAll(
+    WORD,
+  )) {
+    const first = { start, end: start + bare.length, value: bare };
+    const pieces = quoted ? [first, ...quotedPieces(quoted, first.end)] : [first];
+    yield { start, end: start + written.length, pieces, isMalformed: malformed !== undefined };
+  }
+}
+
+/** @param at the place of the opening quote */
+function quotedPieces(quoted: string, at: number): Piece[] {
+  const matches = quoted.slice(1, -1).matchAll(quoted.startsWith('"') ? IN_DOUBLE_QUOTES : IN_SINGLE_QUOTES);
+  return Array.from(matches, ({ 0: written, 1: hex, 2: char, index }) => {
+    const bytes = hex && Uint8Array.from(hex.split('\\x').slice(1), (digits) => Number.parseInt(digits, 16));
+    const start = at + 1 + index;
+    return { start, end: start + written.length, value: bytes || (char ? (ESCAPES[char] ?? char) : written) };
+  });
+}
+
+export const pieceText = ({ value }: Piece): string =>
+  typeof value === 'string' ? value : new TextDecoder().decode(value);
+
+/** The words of a line of a server's configuration file, even if a server would refuse it. */
+export const configWords = (line: string): string[] =>
+  Array.from(splitWords(line.trimStart()), ({ pieces }) => pieces.map(pieceText).join(''));

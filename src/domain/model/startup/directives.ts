@@ -1,9 +1,9 @@
 /** A server's settings, as it reads them from its file and its arguments. */
 import { usualName } from '../config/directives';
+import { pieceText, splitWords } from '../quoting';
 import { text } from '../text';
 import type { Content, Line } from './content';
 import {
-  type Char,
   emptyAfter,
   hasUnknown,
   isKnown,
@@ -45,58 +45,25 @@ const rejected = (chars: Traced): Unknown =>
     spanOf(chars),
   );
 
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
-
-const isBlank = (char: string | undefined): boolean => char === undefined || ' \t\r\n'.includes(char);
-
-/** Splits a line as the server does (`sdssplitargs` in its sds.c). @throws Unknown where the server gives up */
+/** Splits a line as the server does, keeping where each character is written. @throws Unknown where the server gives up */
 export function configWordsIn(source: Traced): Word[] {
   const line = withoutEmptyMarks(source);
-  const words: Word[] = [];
-  let at = 0;
-  while (at < line.length) {
-    if (isBlank(line[at]?.char)) {
-      at++;
-      continue;
-    }
-    const from = at;
-    while (!isBlank(line[at]?.char) && line[at]?.char !== '"' && line[at]?.char !== "'") at++;
-    let chars = line.slice(from, at);
-    if (!isBlank(line[at]?.char)) {
-      const quoted = quotedAt(line, at);
-      chars = chars.concat(quoted.chars);
-      at = quoted.end;
-    }
-    words.push(wordOf(chars, spanOf(line.slice(from, at))));
-  }
-  return words;
-}
-
-function quotedAt(line: Traced, from: number): { readonly chars: Traced; readonly end: number } {
-  const quote = line[from]?.char;
-  const chars: Char[] = [];
-  let at = from + 1;
-  for (let one = line[at]; one?.char !== quote; one = line[at]) {
-    const next = line[at + 1]?.char;
-    if (!one) throw rejected(line);
-    const start = at;
-    if (one.char !== '\\' || next === undefined || (quote === "'" && next !== "'")) {
-      chars.push(one);
-      at++;
-      continue;
-    }
-    // CONFIG REWRITE escapes every byte beyond ASCII.
-    const bytes: number[] = [];
-    for (; /^\\x[\da-fA-F]{2}$/.test(textOf(line.slice(at, at + 4))); at += 4)
-      bytes.push(Number.parseInt(textOf(line.slice(at + 2, at + 4)), 16));
-    if (bytes.length === 0) at += 2;
-    const value =
-      bytes.length > 0 ? new TextDecoder().decode(Uint8Array.from(bytes)) : (ESCAPES[next] ?? next);
-    const first = standingFor('', line.slice(start, at));
-    for (const char of value.split('')) chars.push({ ...first, char });
-  }
-  if (!isBlank(line[at + 1]?.char)) throw rejected(line);
-  return { chars: chars.length > 0 ? chars : [emptyAfter(line[from])], end: at + 1 };
+  return Array.from(splitWords(textOf(line)), ({ start, end, pieces, isMalformed }) => {
+    if (isMalformed) throw rejected(line);
+    const chars = pieces.flatMap((piece) => {
+      const written = line.slice(piece.start, piece.end);
+      if (piece.value.length === written.length) return written;
+      const escaped = standingFor('', written);
+      return pieceText(piece)
+        .split('')
+        .map((char) => ({ ...escaped, char }));
+    });
+    const endsInEmptyQuotes = pieces.at(-1)?.end === end - 2;
+    return wordOf(
+      endsInEmptyQuotes ? [...chars, emptyAfter(line[end - 2])] : chars,
+      spanOf(line.slice(start, end)),
+    );
+  });
 }
 
 /** How many values a directive can have if one of them is unknown. Any further one may be another option. */

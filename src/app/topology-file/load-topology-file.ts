@@ -1,10 +1,11 @@
 import { createReadStream } from 'node:fs';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { stripComments } from 'jsonc-parser';
 import { URI } from 'vscode-uri';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { text } from '../../domain/model/text';
-import { decodeText } from '../../domain/model/util/decode-text';
+import { checkEncoding, decodeText } from '../../domain/model/util/decode-text';
 import {
   checkFileSize,
   LARGEST_FILE_BYTES,
@@ -23,7 +24,10 @@ export async function loadTopologyFile(path: string): Promise<TopologyFile> {
   const absolute = resolve(path);
   const bytes = await readSmallFile(path);
   checkFileSize(bytes.length, path);
-  return { ...parseTopologyFile(decodeText(bytes), absolute), mark: fileMark(URI.file(absolute)) };
+  const content = decodeText(bytes);
+  // Comments are often in the system's encoding, such as GBK, and do no harm.
+  checkEncoding(stripComments(content), path);
+  return { ...parseTopologyFile(content, absolute), mark: fileMark(URI.file(absolute)) };
 }
 
 /** Reads at most one byte more than {@link LARGEST_FILE_BYTES}, however large the file is. @throws Failure */

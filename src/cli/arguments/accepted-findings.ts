@@ -1,7 +1,8 @@
+import { stripComments } from 'jsonc-parser';
 import { readSmallFile } from '../../app/topology-file/load-topology-file';
 import { Failure } from '../../domain/model/failure';
 import { type Text, text } from '../../domain/model/text';
-import { decodeText } from '../../domain/model/util/decode-text';
+import { checkEncoding, decodeText } from '../../domain/model/util/decode-text';
 import { LARGEST_FILE_BYTES, parseJson } from '../../domain/topologies/topology-file/topology-file';
 
 const EXAMPLE = '["KEYS session:*", "FLUSHDB"]';
@@ -34,5 +35,7 @@ export async function acceptedFindings(given: string | readonly string[] = []): 
   const bytes = await readSmallFile(given);
   if (bytes.length > LARGEST_FILE_BYTES)
     throw invalid(given, text('The file is larger than 1 MB. Check that it is the right one.'));
-  return parseAccepted(decodeText(bytes), given);
+  const content = decodeText(bytes);
+  checkEncoding(stripComments(content), given);
+  return parseAccepted(content, given);
 }

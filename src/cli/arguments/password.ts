@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { Cancelled, Failure } from '../../domain/model/failure';
 import type { Login } from '../../domain/model/secrets';
 import { text } from '../../domain/model/text';
-import { decodeText } from '../../domain/model/util/decode-text';
+import { checkEncoding, decodeText } from '../../domain/model/util/decode-text';
 
 /** Where a password comes from. It is never an argument, which other users and the shell's history would see. */
 export interface PasswordOptions {
@@ -53,7 +53,9 @@ async function readPassword({
   }
   if (passwordFile === undefined) return undefined;
   const bytes = await readPasswordFile(passwordFile === '-' ? process.stdin : createReadStream(passwordFile));
-  const [line = '', ...others] = decodeText(bytes).split('\n');
+  const content = decodeText(bytes);
+  checkEncoding(content, '--password-file');
+  const [line = '', ...others] = content.split('\n');
   const password = line.replace(/\r+$/, '');
   if (others.some((other) => other.trim() !== ''))
     throw new Failure(text('The password file has more than one line'));

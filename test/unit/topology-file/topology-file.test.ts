@@ -107,10 +107,10 @@ test.each([
   expect(read(content)).toStrictEqual(SPEC);
 });
 
-test.each([true, false])('UTF-8 and UTF-16 are read alike (byte order mark: %s)', (marked) => {
-  const content = `${marked ? '\uFEFF' : ''}// 订单\r\n${written()}`;
+test('UTF-8 and UTF-16 with a byte order mark are read alike', () => {
+  const content = `\uFEFF// 订单\r\n${written()}`;
   const utf16 = () => Buffer.from(content, 'utf16le');
-  for (const bytes of [Buffer.from(content), utf16(), utf16().swap16()])
+  for (const bytes of [Buffer.from(content.slice(1)), Buffer.from(content), utf16(), utf16().swap16()])
     expect(read(decodeText(bytes))).toStrictEqual(SPEC);
 });
 

@@ -39,9 +39,6 @@ for (const page of [
   pages[`docs/${page}.md`] = `${page}.md`;
 for (const [page, file] of Object.entries(pages))
   write(file, forPackage(readFileSync(page, 'utf8'), page, pages, publishedAt(project)));
-// Earlier releases had these pages as files of their own.
-write('endpoint.md', 'See [Failure drills](drills.md#one-address-that-follows-the-master).\n');
-write('library.md', 'See [Tests and CI](README.md#test-library).\n');
 write('main.js', `#!/usr/bin/env node\n${readFileSync(join(outdir, 'main.js'), 'utf8')}`);
 // One copy of the code for both kinds of modules.
 write('library.mjs', `import library from './library.js';\n\nexport const { startTopology } = library;\n`);

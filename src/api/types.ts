@@ -112,8 +112,6 @@ export interface Topology {
   readonly engine: string;
   /** True if this extension created the topology; false if it discovered it. */
   readonly managed: boolean;
-  /** The same as {@link managed}. */
-  readonly madeHere: boolean;
   readonly health: {
     /** `off`: stopped; `pending`: still being created, or not queried yet. */
     readonly level: 'ok' | 'warning' | 'error' | 'off' | 'pending';
@@ -163,13 +161,11 @@ export interface TopologyFinding {
   readonly what: string;
   readonly why: string;
   readonly remedy: string;
-  /** Excerpts from the nodes' own output. `words` is the same as `text`. */
-  readonly evidence: readonly { readonly node: string; readonly text: string; readonly words: string }[];
+  /** Excerpts from the nodes' own output. */
+  readonly evidence: readonly { readonly node: string; readonly text: string }[];
   readonly nodeIds: readonly string[];
   /** Whether {@link TopologyLabApi.repair} accepts this finding. */
   readonly repairable: boolean;
-  /** The same as {@link repairable}. */
-  readonly mendable: boolean;
 }
 
 export interface FailoverResult {
@@ -178,8 +174,6 @@ export interface FailoverResult {
   readonly to: string;
   /** How long writers had to wait, ms. */
   readonly pausedMs: number;
-  /** The same as {@link pausedMs}. */
-  readonly heldMs: number;
   /** Acknowledged writes that were lost, in bytes; undefined if unknown. */
   readonly lostBytes: number | undefined;
   /** What else the user should know, such as a loss that was accepted. */
@@ -225,7 +219,3 @@ export interface RepairResult {
   /** The mounted files that changed while the servers were repaired, as paths on the engine's host. */
   readonly changedFiles?: readonly string[];
 }
-
-/** The original names of these types. */
-export type TopologyWish = TopologySpec;
-export type SlotWish = ReshardRequest;

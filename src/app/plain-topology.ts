@@ -14,7 +14,6 @@ import type { Resharded } from './proposals/reshard';
 import type { RepairResult } from './repair/repair';
 
 // What other programs get, through the extension's API and the command line's JSON: stable when our own types change.
-// Where a field has two names, the second is the original one, which existing programs use.
 
 export function plainTopology(
   topology: TopologySnapshot,
@@ -44,7 +43,7 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
     slots: observedRole(node) === 'master' ? ownSlots(node) : [],
     unreachable: answer.kind === 'unreachable' ? answer.cause : undefined,
     ...(answer.kind === 'notAsked' && { notAsked: { reason: answer.reason, cause: answer.cause } }),
-    // Released programs expect every node to have this field.
+    // Programs may read this field of every node.
     container: container
       ? { id: container.id, name: container.name, image: container.image, state: container.state }
       : { id: '', name, image: '', state: 'absent' as const },
@@ -62,17 +61,13 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
   };
 }
 
-export function plainOrigin({ origin }: TopologySnapshot) {
-  const managed = origin === 'created';
-  return { managed, madeHere: managed };
-}
+export const plainOrigin = ({ origin }: TopologySnapshot) => ({ managed: origin === 'created' });
 
 export function plainFinding(
   { id, severity, what, why, remedy, evidence, nodes, causedBy, commands }: Finding,
   all: readonly NodeSnapshot[],
   translate?: Translate,
 ) {
-  const repairable = remedy.kind === 'action';
   return {
     id,
     name: findingName({ id, nodes }),
@@ -81,12 +76,11 @@ export function plainFinding(
     what: render(what, translate),
     why: render(why, translate),
     remedy: render(remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, all), translate),
-    evidence: evidence.map(({ node, words }) => ({ node, text: words, words })),
+    evidence: evidence.map(({ node, words }) => ({ node, text: words })),
     nodeIds: nodes,
     causedBy,
     commands,
-    repairable,
-    mendable: repairable,
+    repairable: remedy.kind === 'action',
   };
 }
 
@@ -141,7 +135,7 @@ export function plainFailover(
   { from, to, heldMs, lostBytes, remarks = [] }: FailoverOutcome,
   translate?: Translate,
 ) {
-  return { from, to, pausedMs: heldMs, heldMs, lostBytes, notes: rendered(remarks, translate) };
+  return { from, to, pausedMs: heldMs, lostBytes, notes: rendered(remarks, translate) };
 }
 
 export function plainReshard(

@@ -69,7 +69,7 @@ export interface CommonOptions {
   /** The name under which the sentinels know the master, such as `mymaster`; that of the topology if omitted. */
   readonly masterName?: string | undefined;
   /** Whether sentinels and cluster nodes announce published ports or the addresses of their containers. */
-  readonly clients?: 'host' | 'containers' | (string & {}) | undefined;
+  readonly clients?: 'host' | 'containers' | undefined;
   readonly masters?: number;
   /** Replicas of each master of a cluster. */
   readonly replicasPerMaster?: number;

@@ -82,7 +82,7 @@ export class CompletionMarks {
 }
 
 const ownNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
-  rows.flatMap(({ labels, facts, createdAt }) => (labels ? [{ labels, facts, createdAt }] : []));
+  rows.flatMap(({ labels, facts }) => (labels ? [{ labels, facts }] : []));
 
 /**
  * Whether a node's volume shows that its creation was finished. If the first node is gone with the mark, it counts that

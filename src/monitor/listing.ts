@@ -3,7 +3,6 @@ import { listAllContainers, listTopologyContainers } from '../docker/containers/
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { LABEL } from '../docker/labels';
-import { isWorkLease } from '../docker/leases/work-lease';
 import { listTopologyNetworks } from '../docker/networks/networks';
 import { markStranded } from '../docker/networks/shared-network';
 import { appliedRecordsIn } from '../docker/records/applied-records';
@@ -290,7 +289,7 @@ export class Listing {
       remains: this.#remains.withoutContainers(listed, gaps),
       gaps,
       applied: this.#applied,
-      isAtWork: (creator) => isWorkLease(creator) && !this.#work.hasEnded(creator),
+      isAtWork: (creator) => !this.#work.hasEnded(creator),
       temporary,
     });
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];

@@ -1,7 +1,6 @@
 import type { ContainerRow } from '../docker/containers/container-row';
 import { isDouble } from '../docker/containers/container-row';
 import type { NodeLabels, TopologyLabels } from '../docker/labels';
-import { isWorkLease } from '../docker/leases/work-lease';
 import { unaskedAnswer } from '../domain/model/answers/node-answers';
 import { specNow } from '../domain/model/sizes';
 import type {
@@ -47,15 +46,9 @@ interface ListingContext {
   readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryState }>;
 }
 
-/**
- * Versions up to 1.3 hold no lease while they create nodes. That takes seconds, so what is still unfinished after this
- * time was abandoned. ms
- */
-const MAKING_FOR_MS = 90_000;
-
 /** Whether another window may still be working on the topology or addition that a container was created for. */
-const mayBeInProgress = ({ labels, createdAt }: LabeledRow, { now, isAbandoned }: ListingContext): boolean =>
-  (isWorkLease(labels.creator) || now - createdAt < MAKING_FOR_MS) && !isAbandoned(labels);
+const mayBeInProgress = ({ labels }: LabeledRow, { isAbandoned }: ListingContext): boolean =>
+  !isAbandoned(labels);
 
 /**
  * Builds the topologies from the containers' labels. A node keeps its previous answer while the same container is
@@ -213,7 +206,6 @@ const placeOf = (topology: string, { labels }: LabeledRow) => ({
 export interface LabeledNode {
   readonly facts: Pick<ContainerFacts, 'id' | 'name'>;
   readonly labels: NodeLabels;
-  readonly createdAt: number;
 }
 
 /**

@@ -2,13 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../docker/engine';
 import type { NodeLabels } from '../docker/labels';
 import { LeaseWatch } from '../docker/leases/lease-watch';
-import { isWorkLease, isWorkOn } from '../docker/leases/work-lease';
+import { isWorkOn } from '../docker/leases/work-lease';
 import { type RestoreRecord, readRestoreRecords } from '../docker/records/restore-records';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { errorMessage } from '../domain/model/failure';
 import type { Log } from '../domain/model/log';
 import type { TopologySnapshot } from '../domain/model/snapshot';
-import { isRecord, parseJson } from '../domain/model/util/json';
 
 /** How often leases are read while waiting for a renewal, ms. */
 const POLL_MS = 200;
@@ -34,7 +33,7 @@ export class WorkInProgress {
    * @throws Failure
    */
   async update(engine: Engine, nodes: readonly Work[], restores: readonly RestoreRecord[]): Promise<boolean> {
-    if (restores.length > 0 || nodes.some(({ creator }) => isWorkLease(creator))) {
+    if (restores.length > 0 || nodes.length > 0) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
       await this.#read(engine).catch((error: unknown) => {
         this.#log.debug(`the leases could not be read: ${errorMessage(error)}`);
@@ -45,13 +44,13 @@ export class WorkInProgress {
     const present = restores.length === 0 ? [] : await readRestoreRecords(engine);
     this.#restores = restores.filter(({ volume }) => present.some((record) => record.volume === volume));
     const hasEnded = this.#nodes.some(({ creator }) => this.hasEnded(creator));
-    this.#nodes = nodes.filter(({ creator }) => isWorkLease(creator) && !this.hasEnded(creator));
+    this.#nodes = nodes.filter(({ creator }) => !this.hasEnded(creator));
     return hasEnded;
   }
 
-  /** False for the creators of versions up to 1.3, which name no lease. */
+  /** Work that names no lease has ended. */
   hasEnded(creator: string | undefined): boolean {
-    return isWorkLease(creator) && this.#leases.stateOf(creator) === 'gone';
+    return creator === undefined || this.#leases.stateOf(creator) === 'gone';
   }
 
   hasLockout(topologyId: string): boolean {
@@ -60,11 +59,9 @@ export class WorkInProgress {
 
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
   interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
-    const ended = this.#restores.filter((record) => {
-      if (record.topology !== topology.id) return false;
-      const lease = this.#leaseOf(record, topology);
-      return lease === undefined || this.#leases.stateOf(lease) === 'gone';
-    });
+    const ended = this.#restores.filter(
+      (record) => record.topology === topology.id && this.hasEnded(record.creator),
+    );
     const isRunning = ({ id }: { readonly id: string }): boolean =>
       topology.nodes.some((node) => node.id === id && node.container?.state === 'running');
     const ofClients = ended.find(({ lockout }) => lockout?.nodes.some(isRunning));
@@ -121,19 +118,6 @@ export class WorkInProgress {
 
   #leasesOn(topology: TopologySnapshot): string[] {
     const isIts = (one: { readonly topology: string }): boolean => one.topology === topology.id;
-    return [
-      ...this.#nodes.filter(isIts).flatMap(({ creator }) => creator ?? []),
-      ...this.#restores.filter(isIts).flatMap((record) => this.#leaseOf(record, topology) ?? []),
-    ];
-  }
-
-  /** The lease under which a restore runs; undefined if it has given up, or if that lease is over. */
-  #leaseOf({ creator, at }: RestoreRecord, { id, nodes }: TopologySnapshot): string | undefined {
-    if (creator === undefined || isWorkLease(creator)) return creator;
-    // Version 1.3 has only the topology's lock. One that was taken later belongs to another operation.
-    return [id, ...nodes.flatMap(({ container }) => container?.id ?? [])].find((name) => {
-      const holder = parseJson(this.#leases.holderOf(name));
-      return isRecord(holder) && Number(holder.since) <= at;
-    });
+    return [...this.#nodes, ...this.#restores].filter(isIts).flatMap(({ creator }) => creator ?? []);
   }
 }

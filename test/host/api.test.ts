@@ -36,7 +36,7 @@ describe('the API for other extensions', function () {
     assert.ok(steps.includes('Checking that the topology is ready'), steps.join('\n'));
     assert.ok(changes > 0);
     listening.dispose();
-    assert.ok((await api.list()).some((one) => one.id === made.id && one.madeHere));
+    assert.ok((await api.list()).some((one) => one.id === made.id && one.managed));
     // Plain data: what another extension may keep, compare or send on.
     assert.deepEqual(structuredClone(made), made);
     assert.doesNotMatch(JSON.stringify(await api.list()), /abcDEF123456/);
@@ -46,7 +46,7 @@ describe('the API for other extensions', function () {
     const connection = await (await activated()).monitor.connectionTo(replica.id);
     await connection.run(['CONFIG', 'SET', 'replica-read-only', 'no']);
     const finding = (await api.findings(made.id)).find((f) => f.id.startsWith('writable-replica/'));
-    assert.ok(finding?.mendable && finding.evidence.length > 0 && finding.nodeIds.includes(replica.id));
+    assert.ok(finding?.repairable && finding.evidence.length > 0 && finding.nodeIds.includes(replica.id));
     await api.repair(made.id, finding.id);
     assert.ok((await api.findings(made.id)).every((f) => f.id !== finding.id));
     await connection.run(['CONFIG', 'SET', 'replica-read-only', 'no']);

@@ -2,10 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describePortOwner } from '../../docker/networks/port-holders';
 import { assertOnlyListener } from '../../docker/networks/ports';
 import type { ForwardedTraffic } from '../../domain/clients/cluster-check/forwarded-traffic';
-import { hostInContainer } from '../../domain/model/addresses/addresses';
 import { environmentOf } from '../../domain/model/connection-info';
 import { errorMessage, existing, Failure } from '../../domain/model/failure';
-import type { NodeSnapshot } from '../../domain/model/snapshot';
 import type { Spec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { containerOf, dataNodes } from '../../domain/model/topology';
@@ -55,16 +53,6 @@ async function isLocalOnly({ monitor }: Application): Promise<boolean> {
 export const canForwardPort = async (app: Application, { shape }: Spec): Promise<boolean> =>
   shape === 'replication' && (await isLocalOnly(app));
 
-/** Whether a node's own port was left free on this machine. */
-async function leavesItsPort({ monitor }: Application, node: NodeSnapshot): Promise<boolean> {
-  const container = containerOf(node);
-  if (container.publishedPort === node.port) return false;
-  if (hostInContainer(node.port, container) === undefined) return true;
-  // A built-in engine that release 1.4 or an earlier one has started puts every server on 127.0.0.1 too.
-  const bind = await (await monitor.connectionTo(node.id)).run(['CONFIG', 'GET', 'bind']);
-  return !String(bind).split(/[ ,]/).includes(LOOPBACK);
-}
-
 /** @returns undefined if programs must be given the server's own address @throws Failure, Cancelled */
 export async function openCheckForwarder(
   app: Application,
@@ -106,7 +94,8 @@ export async function openCheckForwarder(
   const listen = (port: number): Promise<number> =>
     assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
   // On the node's own port, REDIS_PORT is also right for a program in the topology's network.
-  const port = (await leavesItsPort(app, node)) ? node.port : 0;
+  const isOwnPortFree = containerOf(node).publishedPort !== node.port;
+  const port = isOwnPortFree ? node.port : 0;
   const own = await listen(port).catch(async (error: unknown) => {
     // Another run may have chosen the same port, because it looked free.
     if (port !== 0 && !needsPort) return listen(0);

@@ -3,11 +3,10 @@ import type { Engine } from '../../docker/engine';
 import { LABEL } from '../../docker/labels';
 import { listAllLeaseVolumes } from '../../docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { isText } from '../../domain/model/text';
 import { isRecord, parseJson } from '../../domain/model/util/json';
 
 /**
- * The name of a topology's lease, which is the same in every window and every released version. The id of a discovered
+ * The name of a topology's lease, which is the same in every window. The id of a discovered
  * topology depends on the route by which a window reaches the engine; the ids of its containers do not. They change when
  * a repair replaces containers, so {@link overlappingLocks} finds the leases that were taken before that.
  */
@@ -28,8 +27,6 @@ function namesOf(nodes: readonly NodeSnapshot[]): string[] {
   );
 }
 
-const CONTAINER_ID = /^[0-9a-f]{64}$/;
-
 /**
  * The leases other than {@link lockName} that cover containers of a discovered topology. One shared container is enough:
  * in the middle of a repair, a replaced node can look like a topology of its own.
@@ -45,16 +42,11 @@ export async function overlappingLocks(
   const dataNodes = topology.nodes.filter(({ intended }) => intended !== 'sentinel');
   const nodes = dataNodes.length > 0 ? dataNodes : topology.nodes;
   const names = new Set(namesOf(nodes));
-  const overlaps = (lease: string, holder: unknown): boolean => {
-    const { containers, doing } = isRecord(holder) ? holder : {};
-    if (Array.isArray(containers)) return containers.some((name) => names.has(name));
-    // Versions up to 1.3 list no containers, but they name the topology in the description of their operation.
-    if (nodes.some(({ container }) => container?.id === lease)) return true;
-    return CONTAINER_ID.test(lease) && isText(doing) && doing.args.includes(topology.name);
-  };
+  const overlaps = (holder: unknown): boolean =>
+    isRecord(holder) && Array.isArray(holder.containers) && holder.containers.some((name) => names.has(name));
   const found = (await listAllLeaseVolumes(engine, signal)).flatMap(({ labels }) => {
     const lease = labels[LABEL.lease] ?? '';
-    return overlaps(lease, parseJson(labels[LABEL.leaseHolder] ?? '')) ? [lease] : [];
+    return overlaps(parseJson(labels[LABEL.leaseHolder] ?? '')) ? [lease] : [];
   });
   return [...new Set(found)].filter((lease) => lease !== lockName(topology));
 }

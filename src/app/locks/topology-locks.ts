@@ -2,10 +2,9 @@ import type { Announcement } from '../../docker/leases/announcement';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../docker/leases/lease';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { formatDuration } from '../../domain/model/format';
-import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
+import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { isText, type Text, text } from '../../domain/model/text';
-import { getOrCreate } from '../../domain/model/util/cache';
 import { Emitter } from '../../domain/model/util/emitter';
 import { isRecord, parseJson } from '../../domain/model/util/json';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
@@ -59,7 +58,7 @@ export class TopologyLocks {
     const running = { doing, since: Date.now() };
     this.#running.set(topology.id, running);
     this.#changed.emit();
-    const held = new Map<string, Promise<Lease>>();
+    let held: Lease | undefined;
     try {
       const engine = await monitor.connect();
       const holder = JSON.stringify({
@@ -68,49 +67,31 @@ export class TopologyLocks {
         containers: containerNames(topology),
         announcement,
       });
-      const take = (name: string, signal: AbortSignal): Promise<Lease> =>
+      const take = (name: string): Promise<Lease> =>
         takeLease(engine, name, holder, {
-          signal,
+          signal: operation.signal,
           onWait: () =>
             operation.step(text('Checking whether another operation on {0} is still running', topology.name)),
         }).catch((error: unknown) => {
           throw error instanceof LeaseTaken ? busy(topology, readHolder(error.holder)) : error;
         });
-      const keep = (name: string, signal: AbortSignal): Promise<Lease> =>
-        getOrCreate(held, name, async () => {
-          const lease = await take(name, signal).catch((error: unknown) => {
-            held.delete(name);
-            throw error;
-          });
-          this.#leases.add(lease);
-          return lease;
-        });
       // Taking a lease fails while its holder is alive, and keeps one that was only suspended from continuing.
       const excludeOthers = async (): Promise<void> => {
         for (const name of await overlappingLocks(engine, topology, operation.signal))
-          await (await take(name, operation.signal)).release();
+          await (await take(name)).release();
       };
       // The first check keeps a refused caller from briefly holding a lease that the running operation is about to need.
       // The second finds a caller that arrived at the same time.
       await excludeOthers();
-      await keep(lockName(topology), operation.signal);
+      const lease = await take(lockName(topology));
+      held = lease;
+      this.#leases.add(lease);
       await excludeOthers();
-      const proveHeld = () => Promise.all([...held.values()].map(async (lease) => (await lease).prove()));
-      const proveAll = async (): Promise<void> => {
-        await proveHeld();
-        const current = lockName(monitor.store.get(topology.id) ?? topology);
-        if (held.has(current)) return;
-        // Versions up to 1.3 look only for the lease named after the current containers. This cannot be canceled, since
-        // undoing a canceled step proves the lock too.
-        await keep(current, NEVER);
-        await proveHeld();
-      };
-      return await act({ ...operation, proveLock: () => prove(proveAll, topology, operation) });
+      return await act({ ...operation, proveLock: () => prove(lease, topology, operation) });
     } finally {
-      for (const taken of await Promise.allSettled(held.values())) {
-        if (taken.status === 'rejected') continue;
-        this.#leases.delete(taken.value);
-        await taken.value
+      if (held) {
+        this.#leases.delete(held);
+        await held
           .release()
           .catch((error: unknown) => monitor.log.warn(`unlocking ${topology.name}: ${errorMessage(error)}`));
       }
@@ -129,14 +110,10 @@ export class TopologyLocks {
 }
 
 /** @throws LockLost, Failure */
-async function prove(
-  proveLeases: () => Promise<void>,
-  { id, name }: TopologySnapshot,
-  outer: OperationContext,
-): Promise<void> {
+async function prove(lease: Lease, { id, name }: TopologySnapshot, outer: OperationContext): Promise<void> {
   await outer.proveLock?.();
   try {
-    await proveLeases();
+    await lease.prove();
   } catch (error) {
     if (error instanceof LeaseLost) {
       throw new LockLost(

@@ -86,11 +86,8 @@ async function removeLeftover(app: Application, id: string, isChosen: Choice): P
     // Until we had the lease, it could be reused or become an ordinary topology.
     const temporary = (await readTemporary(engine)).get(id);
     if (!temporary || !isChosen(temporary, id)) return;
-    if (temporary.offer) {
-      // Version 1.3 takes no lease: it creates its pin, and then looks for the offer.
-      await removeVolume(engine, temporary.offer.volume);
-      if ((await readPins(engine)).has(id)) return;
-    }
+    // A removal that is interrupted must not leave half a topology on offer.
+    if (temporary.offer) await removeVolume(engine, temporary.offer.volume);
     await removeTemporary(app, id, { ...unstoppable, proveLock: () => lease.prove() });
     await removePin(engine, id);
   } finally {

@@ -136,7 +136,6 @@ export const TOOL_INPUTS = {
       z.string(),
       'Only if an earlier call returned several strategies: the name of one. Ask the user which.',
     ),
-    way: optional(z.int().check(z.gte(1)), 'The position of a strategy, starting from 1. Prefer strategy.'),
     acceptLoss,
   }),
   remove: z.object({ topology }),

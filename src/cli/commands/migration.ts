@@ -58,7 +58,7 @@ function reshard(command: Command, name: string, request: NamedMigrationRequest)
     const { operation, print } = reporting(invocation, topology, command.opts());
     const result = await proposal.run(operation);
     const { method, longestCallMs, remarks, summary } = result;
-    print({ ...plainReshard(result, inCommands), method, longestCallMs, remarks }, [summary, ...remarks]);
+    print({ ...plainReshard(result, inCommands), method, longestCallMs }, [summary, ...remarks]);
     if (result.outcome === 'cancelled') return exitCodeAfter(operation.signal);
     return OK;
   });

@@ -4,19 +4,15 @@
  *
  * A lease lapses when its holder stands still. An operation can then stop at its next step, but a test that waits in a
  * debugger would lose its data. So a run pins its lease with a small container that exits when the run's connection to
- * the engine closes, and a pinned lease is never taken over. Versions 1.1 to 1.3 have only that container, under the
- * same name and label, so they and we respect each other's runs.
+ * the engine closes, and a pinned lease is never taken over.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { scaled } from '../../time-limits';
 import type { ContainerRow } from '../containers/container-row';
 import { listHelperContainers } from '../containers/containers';
 import { attachContainer } from '../containers/helper-container';
 import type { Engine } from '../engine';
 import { isConflict } from '../engine-errors';
 import { LABEL } from '../labels';
-import { listLeaseVolumes } from '../volumes/volumes';
 import { type Lease, type LeaseOptions, LeaseTaken, takeLease } from './lease';
 
 /** How a run describes itself as the holder of a lease. Others hold it only for a moment. */
@@ -24,11 +20,8 @@ export const RUN_HOLDER = 'run';
 
 const leaseName = (topology: string): string => `${topology}-run`;
 
-/** Exits with 0 when its input closes, and also when the engine stops it. Earlier versions look for that code. */
+/** Exits with 0 when its input closes, and also when the engine stops it. */
 const UNTIL_DISCONNECTED = 'exec 3<&0; trap "exit 0" TERM; cat <&3 >/dev/null & wait';
-
-/** A run that only lost its connection to the engine starts its pin again within this time, ms. */
-const RECONNECT_MS = 3000;
 
 /** A pin that was not started within this time never will be, ms. */
 const MAX_START_MS = 60_000;
@@ -115,16 +108,13 @@ export async function takeOverRunLease(
   holder: string,
   options: LeaseOptions = {},
 ): Promise<Lease> {
-  const name = leaseName(topology);
-  const [pins, renewals] = await Promise.all([readPins(engine), listLeaseVolumes(engine, name)]);
-  const pin = pins.get(topology);
-  // Without renewals, which earlier versions do not make, the pin alone has to tell.
-  if (pin?.state === 'connected' || (pin?.state === 'starting' && renewals.length === 0))
-    throw new LeaseTaken(RUN_HOLDER);
-  if (pin && renewals.length === 0) await sleep(scaled(RECONNECT_MS));
-  const lease = await takeLease(engine, name, holder, options);
-  try {
+  const assertUnpinned = async (): Promise<void> => {
     if ((await readPins(engine)).get(topology)?.state === 'connected') throw new LeaseTaken(RUN_HOLDER);
+  };
+  await assertUnpinned();
+  const lease = await takeLease(engine, leaseName(topology), holder, options);
+  try {
+    await assertUnpinned();
     return lease;
   } catch (error) {
     await lease.release();

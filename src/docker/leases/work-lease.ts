@@ -24,10 +24,6 @@ export interface WorkLease {
 
 const INFIX = '-work-';
 
-/** Whether a creator names a lease. Versions up to 1.3 wrote a process id and a machine instead. */
-export const isWorkLease = (creator: string | undefined): creator is string =>
-  creator !== undefined && /-work-[\da-f]{8}$/.test(creator);
-
 export const isWorkOn = (topologyId: string, lease: string): boolean => lease.startsWith(topologyId + INFIX);
 
 const own = new Set<string>();

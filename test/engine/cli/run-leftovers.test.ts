@@ -4,7 +4,6 @@ import { removeLeftovers } from '../../../src/app/temporary/run-cleanup';
 import { createTemporary } from '../../../src/app/temporary/temporary-topology';
 import { TOOLS } from '../../../src/app/tools/tools';
 import { removeContainer } from '../../../src/docker/containers/containers';
-import { attachContainer } from '../../../src/docker/containers/helper-container';
 import { LABEL } from '../../../src/docker/labels';
 import { readPins } from '../../../src/docker/leases/run-lease';
 import { writeOffer } from '../../../src/docker/records/reuse-offers';
@@ -104,26 +103,6 @@ test('an operation leaves a topology to the run that uses it, and otherwise keep
   await pruneVolumes(run.id);
   await cleanUp(run.id);
   expect(await stateOf(run.id)).toBeUndefined();
-});
-
-test('the run of an earlier version, which has only its container, keeps its topology until it is gone', {
-  tags: ['release'],
-}, async () => {
-  const [{ id }, engine] = [await fixture.create(await single()), await fixture.engine()];
-  const guard = await attachContainer(engine, {
-    name: `redis-topology-lab-run-${id}`,
-    image: IMAGE,
-    script: 'cat >/dev/null',
-    labels: { [LABEL.temporary]: id },
-  });
-  onTestFinished(() => guard.release());
-  await cleanUp(id);
-  expect(await stateOf(id)).toBe('inUse');
-  guard.abandon();
-  await expect
-    .poll(async () => (await readPins(engine)).get(id)?.state, { timeout: 10_000 })
-    .not.toBe('connected');
-  await expectRemoved(id);
 });
 
 test('the offer of an earlier version marks its topology until an operation withdraws it', {

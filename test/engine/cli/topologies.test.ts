@@ -33,7 +33,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
   });
 
   const listed = JSON.parse((await cli('ls', '--json')).stdout);
-  expect(listed).toContainEqual(expect.objectContaining({ name, shape: 'sentinel', madeHere: true }));
+  expect(listed).toContainEqual(expect.objectContaining({ name, shape: 'sentinel', managed: true }));
   const healthy = await cli('status', file);
   expect(healthy.stdout).toMatch(new RegExp(`^✔ ${name}: .*2 of 2 replicas in sync`));
   expect(healthy.code).toBe(0);

@@ -162,8 +162,8 @@ test('a master without replica', async () => {
 
 test('a node that left the cluster', { tags: ['release'], timeout: 120_000 }, async () => {
   await say(5, 'RESET', 'HARD');
-  const found = await watch.expect(id, ['bare-master', 'leftovers', 'strangers'], 30_000);
-  const stranger = found.find((f) => f.rule === 'strangers');
+  const found = await watch.expect(id, ['bare-master', 'leftovers', 'not-in-cluster'], 30_000);
+  const stranger = found.find((f) => f.rule === 'not-in-cluster');
   expect(stranger?.remedy).toEqual({
     kind: 'action',
     repair: { kind: 'reintroduceNodes', nodes: [at(5).id] },

@@ -69,8 +69,8 @@ test('a master that listens on another of its networks', { tags: ['release'] }, 
 test('cluster nodes that announce a bus port on which nothing listens', { tags: ['release'] }, async () => {
   for (const name of ['master', 'second', 'third'])
     await service(name, `${SERVER} --cluster-enabled yes --cluster-announce-bus-port 7001`);
-  await expectCause('deaf-bus', ':7001 (cluster-announce-bus-port)');
-  await watch.expect(hand.of('master').id, ['deaf-bus']);
+  await expectCause('bus-unreachable', ':7001 (cluster-announce-bus-port)');
+  await watch.expect(hand.of('master').id, ['bus-unreachable']);
 });
 
 test('a sentinel that renames a command, and one with a password of its own', {

@@ -194,7 +194,7 @@ test('a master that forgets and restarts by itself', { tags: ['docker', 'release
   await docker('update', '--restart', 'always', containerOf(master).name);
   await set(master, 'appendonly', 'no');
   await fixture.run(master, 'CONFIG', 'REWRITE');
-  await watch.expect(id, ['forgetful-master']);
+  await watch.expect(id, ['no-persistence']);
   await docker('update', '--restart', 'no', containerOf(master).name);
   await set(master, 'appendonly', 'yes');
   await fixture.run(master, 'CONFIG', 'REWRITE');

@@ -46,7 +46,7 @@ test('a quorum that cannot be had', async () => {
 
 test('times that are not sensible', { tags: ['release'] }, async () => {
   await say(1, 'SET', name, 'down-after-milliseconds', '300');
-  await watch.expect(id, ['odd-times']);
+  await watch.expect(id, ['sentinel-timeouts']);
   await say(1, 'SET', name, 'down-after-milliseconds', '3000');
   await wellAgain();
 });

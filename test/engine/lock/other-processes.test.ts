@@ -81,16 +81,12 @@ test('a restore on another machine is no finding while its lease is renewed', {
   expect(await findingsOf(topology.name)).toContain('unfinished-restore');
 });
 
-test('a restore of version 1.3 runs as long as the lock that it began under', {
+test('a restore that version 1.3 left is a finding, whoever holds the lock', {
   tags: ['release'],
 }, async () => {
   const [topology, engine] = [await single(), await fixture.engine()];
-  const lock = () => takeLease(engine, topology.id, JSON.stringify({ since: Date.now() }));
-  const own = await lock();
   const record = { source: 'nightly', backup: undefined, at: Date.now(), creator: '4711 another-machine' };
   await beginRestore(engine, topology, record);
-  expect(await findingsOf(topology.name)).not.toContain('unfinished-restore');
-  await own.release();
-  const later = await lock();
+  const later = await takeLease(engine, topology.id, JSON.stringify({ since: Date.now() }));
   expect(await findingsOf(topology.name).finally(() => later.release())).toContain('unfinished-restore');
 });

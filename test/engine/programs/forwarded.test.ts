@@ -38,7 +38,7 @@ const ownAddresses = async (redis: TestTopology, role: string): Promise<Address[
     node.role === role ? { host: '127.0.0.1', port: node.port ?? 0 } : [],
   );
 
-test.each(['host', 'containers'])(
+test.each<'host' | 'containers'>(['host', 'containers'])(
   'a cluster for clients: %s, with TLS and a password, only ever names its forwarders',
   async (clients) => {
     const options = {
@@ -65,7 +65,7 @@ test.each(['host', 'containers'])(
   },
 );
 
-test.each(['host', 'containers'])(
+test.each<'host' | 'containers'>(['host', 'containers'])(
   'a program can pass the address from a reply to a server, with clients: %s',
   { tags: ['release'] },
   async (clients) => {
@@ -79,7 +79,7 @@ test.each(['host', 'containers'])(
   },
 );
 
-test.each(['host', 'containers'])(
+test.each<'host' | 'containers'>(['host', 'containers'])(
   'sentinels for clients: %s, with TLS and users, lead to the forwarder of the next master',
   { tags: ['release'] },
   async (clients) => {

@@ -99,7 +99,7 @@ test('a node in another network than the others joins theirs, at the address by 
   const address = await hand.ip('b');
   await hand.docker('network', 'connect', 'bridge', hand.name('b'));
   await hand.docker('network', 'disconnect', network, hand.name('b'));
-  const [found] = await watch.expect(id(), ['deaf-bus'], 30_000);
+  const [found] = await watch.expect(id(), ['bus-unreachable'], 30_000);
   expect(found?.remedy).toMatchObject({ repair: { nodes: [hand.node('b').id], network } });
   if (found?.remedy.kind !== 'action') throw new Error('a repair');
   const said = await repairer.repair(id(), found.remedy.repair);

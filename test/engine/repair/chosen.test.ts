@@ -22,7 +22,7 @@ test('two sentinels and odd timeouts are only advice, and a repair restores the 
     }),
   );
   expect(await findingsOf(t.name)).toEqual(
-    expect.arrayContaining(['too-few-sentinels info', 'odd-times info']),
+    expect.arrayContaining(['too-few-sentinels info', 'sentinel-timeouts info']),
   );
   const sentinel = node(t, (n) => n.intended === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'quorum', '3');

@@ -54,7 +54,7 @@ test('a node that left meets the others again, what it was is forgotten, and it 
   if (!left) throw new Error('a replica');
   const before = testbed.clusterId(left);
   await testbed.say(left, 'RESET', 'HARD');
-  const met = await testbed.repair('strangers', ['leftovers', 'strangers']);
+  const met = await testbed.repair('not-in-cluster', ['leftovers', 'not-in-cluster']);
   expect(met).toEqual([expect.stringMatching(/: CLUSTER MEET [\d.]+ \d+/)]);
   const forgot = await testbed.repair('leftovers');
   // It never heard of itself as it was.

@@ -3,9 +3,6 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { forRelease, testRows } from '../../fixtures/variants';
-import for150 from './compose-for-1.5.0.json';
-import for160 from './compose-for-1.6.0.json';
-import for170 from './compose-for-1.7.0.json';
 import for180 from './compose-for-1.8.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
@@ -18,17 +15,8 @@ const COMPOSE = `services:
     command: redis-server --replicaof localhost 6379
 `;
 
-// The answers were recorded from each release. Never record them again.
+// The answers were recorded from the release. Never record them again.
 testRows<[string, string, readonly Line[], boolean]>([
-  forRelease(['1.5.0', 'step by step', for150.stepByStep, true]),
-  forRelease(['1.5.0', 'at once', for150.atOnce, true]),
-  forRelease(['1.5.0', 'without its file', for150.withoutFile, false]),
-  forRelease(['1.6.0', 'step by step', for160.stepByStep, true]),
-  forRelease(['1.6.0', 'at once', for160.atOnce, true]),
-  forRelease(['1.6.0', 'without its file', for160.withoutFile, false]),
-  forRelease(['1.7.0', 'step by step', for170.stepByStep, true]),
-  forRelease(['1.7.0', 'at once', for170.atOnce, true]),
-  forRelease(['1.7.0', 'without its file', for170.withoutFile, false]),
   forRelease(['1.8.0', 'step by step', for180.stepByStep, true]),
   ['1.8.0', 'at once', for180.atOnce, true],
   forRelease(['1.8.0', 'without its file', for180.withoutFile, false]),

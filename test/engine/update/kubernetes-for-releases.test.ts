@@ -8,9 +8,6 @@ import type { ApiPod } from '../../../src/domain/diagnosis/kubernetes/api-types'
 import { ByHand } from '../../fixtures/by-hand';
 import { cli } from '../../fixtures/command-line';
 import { forRelease, testRows } from '../../fixtures/variants';
-import for150 from './kubernetes-for-1.5.0.json';
-import for160 from './kubernetes-for-1.6.0.json';
-import for170 from './kubernetes-for-1.7.0.json';
 import for180 from './kubernetes-for-1.8.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
@@ -94,11 +91,8 @@ afterAll(async () => {
   await hand.dispose();
 }, 60_000);
 
-// The answers were recorded from each release. Never record them again.
+// The answers were recorded from the release. Never record them again.
 testRows<[string, readonly Line[]]>([
-  forRelease(['1.5.0', for150]),
-  forRelease(['1.6.0', for160]),
-  forRelease(['1.7.0', for170]),
   forRelease(['1.8.0', for180]),
   ['1.8.0, in brief,', for180.filter(({ brief }) => brief)],
 ])(

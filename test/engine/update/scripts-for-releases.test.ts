@@ -7,30 +7,14 @@ import { Fixture } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { projectDir } from '../../lab/paths';
 import { expectAsRecorded, type Line } from './recorded-line';
-import for110 from './script-for-1.1.0.json';
-import for110WithReplicas from './script-for-1.1.0-with-replicas.json';
-import for120 from './script-for-1.2.0.json';
-import for130 from './script-for-1.3.0.json';
-import for140 from './script-for-1.4.0.json';
-import for150 from './script-for-1.5.0.json';
-import for160 from './script-for-1.6.0.json';
-import for170 from './script-for-1.7.0.json';
 import for180 from './script-for-1.8.0.json';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-// The exit codes and fields were recorded from each release. Never record them again. A line without them only sets
+// The exit codes and fields were recorded from the release. Never record them again. A line without them only sets
 // something up.
 testRows<[string, readonly Line[]]>([
-  forRelease(['1.1.0', for110]),
-  forRelease(['1.1.0 with replicas', for110WithReplicas]),
-  forRelease(['1.2.0', for120]),
-  forRelease(['1.3.0', for130]),
-  forRelease(['1.4.0', for140]),
-  forRelease(['1.5.0', for150]),
-  forRelease(['1.6.0', for160]),
-  forRelease(['1.7.0', for170]),
   forRelease(['1.8.0', for180]),
   ['1.8.0, in brief,', for180.filter(({ brief }) => brief)],
 ])(

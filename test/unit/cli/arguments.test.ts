@@ -28,19 +28,18 @@ test('advice names only commands and options that exist', () => {
   expect(named.filter((name) => !known.includes(name))).toEqual([]);
 });
 
-test.each<[NodeJS.Platform, string, string]>([
-  ['win32', 'run node --test', 'run -- node --test'],
-  ['win32', '--engine run run -s cluster --tls pytest -s', '--engine run run -s cluster --tls -- pytest -s'],
-  ['win32', 'run --image=redis:8 jest --json', 'run --image=redis:8 -- jest --json'],
-  ['win32', 'run npm test -- --watch', 'run -- npm test -- --watch'],
-  ['win32', 'run npm test --shape cluster', 'run npm test --shape cluster'],
-  ['win32', 'run -- node --test', 'run -- node --test'],
-  ['win32', 'status run --json', 'status run --json'],
-  ['linux', 'run node --version', 'run -- node --version'],
-  ['linux', 'run npm test --tls', 'run npm test --tls'],
-  ['linux', 'run --help', 'run --help'],
-])('on %s, “%s” is read as “%s”', (platform, given, meant) => {
-  expect(withProgramSeparator(program, given.split(' '), platform).join(' ')).toBe(meant);
+test.each([
+  ['run node --test', 'run -- node --test'],
+  ['--engine run run -s cluster --tls pytest -s', '--engine run run -s cluster --tls -- pytest -s'],
+  ['run --image=redis:8 jest --json', 'run --image=redis:8 -- jest --json'],
+  ['run npm test -- --watch', 'run -- npm test -- --watch'],
+  ['run npm test --shape cluster', 'run -- npm test --shape cluster'],
+  ['run -- node --test', 'run -- node --test'],
+  ['status run --json', 'status run --json'],
+  ['run node --version', 'run -- node --version'],
+  ['run --help', 'run --help'],
+])('“%s” is read as “%s”', (given, meant) => {
+  expect(withProgramSeparator(program, given.split(' ')).join(' ')).toBe(meant);
 });
 
 test('--password says that it takes no value, without repeating the value', () => {

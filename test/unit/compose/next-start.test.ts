@@ -547,7 +547,7 @@ describe('settings', () => {
   test('the append-only file is turned on only once the server writes it', () => {
     const repair = { kind: 'enablePersistence', nodes: ['t/master'] } as const;
     const findings = [
-      { rule: 'forgetful-master', nodes: ['t/master'], remedy: { kind: 'action', repair } as const },
+      { rule: 'no-persistence', nodes: ['t/master'], remedy: { kind: 'action', repair } as const },
     ];
     expect(nextStart(pair(), { master: 'master', r1: 'replica' }, { findings }).patch).toBeUndefined();
     const next = nextStart(pair(), { master: { role: 'master', appendOnly: true }, r1: 'replica' });

@@ -176,7 +176,7 @@ describe('a timeout that the owner chose', () => {
     failoverTimeoutMs: 180_000,
   } as const;
   const finding = {
-    rule: 'odd-times',
+    rule: 'sentinel-timeouts',
     severity: 'info',
     isChoice: true,
     nodes: ['t/s'],

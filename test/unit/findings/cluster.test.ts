@@ -62,7 +62,7 @@ const CASES: Case[] = [
   [
     'a node nobody reaches',
     { peer: (p, by) => ({ ...p, linkConnected: p.id !== 'b' || by === 'b' }) },
-    ['deaf-bus'],
+    ['bus-unreachable'],
   ],
   [
     'two nodes that do not reach each other',
@@ -107,7 +107,7 @@ const CASES: Case[] = [
   [
     'a node that knows nobody',
     { peer: (p, by) => (by === 'b' && p.id !== 'b' ? undefined : p) },
-    ['bare-master', 'strangers'].filter((r) => r === 'strangers'),
+    ['bare-master', 'not-in-cluster'].filter((r) => r === 'not-in-cluster'),
   ],
   [
     'a node of another cluster',
@@ -119,7 +119,7 @@ const CASES: Case[] = [
             ? undefined
             : p,
     },
-    ['bare-master', 'strangers'],
+    ['bare-master', 'not-in-cluster'],
   ],
   [
     'an address that drifted',

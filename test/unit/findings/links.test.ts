@@ -60,7 +60,7 @@ const LINKS = {
   },
   bus: {
     to: 'n1',
-    rule: 'deaf-bus',
+    rule: 'bus-unreachable',
     t: cluster({ peer: (p, by) => (p.id === 'b' && by !== 'b' ? { ...p, linkConnected: false } : p) }),
   },
 };

@@ -67,11 +67,11 @@ test('a bus that is looked for at this machine, where it is not published, is no
     container: { ...container, ports: [{ inside: 6379, outside: 6379, on: '' }] },
   });
   const t = changed(listing({ ip: GATEWAY, linkConnected: false }), { n0: unpublished });
-  expect(rulesOf(t)).toEqual(['deaf-bus']);
+  expect(rulesOf(t)).toEqual(['bus-unreachable']);
   expect(saidOf(t)[0]).toContain(
     '10.0.0.1:16379, an address of this machine, where its port 16379 is not published',
   );
-  expect(adviceOf(t, 'deaf-bus')).toContain('-p 16379:16379');
+  expect(adviceOf(t, 'bus-unreachable')).toContain('-p 16379:16379');
 });
 
 const silent = (change: Partial<SentinelPeer>): SentinelPeer => ({

@@ -58,7 +58,7 @@ test.each<[string, string, TopologySnapshot]>([
     'failover-disabled',
     neverFailingOver({ 'cluster-replica-no-failover': 'yes' }),
   ],
-  ['the timeout of a sentinel', 'odd-times', impatient],
+  ['the timeout of a sentinel', 'sentinel-timeouts', impatient],
 ])('%s is repaired only by name, and is no remaining problem', (_, rule, ours) => {
   const t = discovered(ours);
   const findings = findingsOf(t);

@@ -161,7 +161,7 @@ test.each<[string, Record<string, Change>, string[]]>([
         }),
       }),
     },
-    ['forgetful-master'],
+    ['no-persistence'],
   ],
   [
     'an append-only file that the next start ignores',

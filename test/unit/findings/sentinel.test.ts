@@ -139,14 +139,14 @@ test.each<[string, Record<string, Change>, string[]]>([
     },
     [],
   ],
-  ['too impatient', { n3: times(100, 60_000) }, ['odd-times']],
+  ['too impatient', { n3: times(100, 60_000) }, ['sentinel-timeouts']],
   [
     'too impatient, and under another name, for the master of another topology',
     { n3: (n) => ({ ...alsoFor('other')(n), monitors: ['t'] }) },
     [],
   ],
-  ['too patient', all(times(600_000, 900_000)), ['odd-times']],
-  ['a failover shorter than its beginning', all(times(30_000, 10_000)), ['odd-times']],
+  ['too patient', all(times(600_000, 900_000)), ['sentinel-timeouts']],
+  ['a failover shorter than its beginning', all(times(30_000, 10_000)), ['sentinel-timeouts']],
 ])('%s', (_, changes, rules) => {
   expect(rulesOf(changed(watched(), changes))).toEqual(rules);
 });

@@ -4,7 +4,7 @@ import { cluster, findingsOf } from '../../fixtures/offline/broken';
 
 test.each([
   ['cut-peers', (by: string) => by === 'd'],
-  ['deaf-bus', (by: string) => by !== 'b'],
+  ['bus-unreachable', (by: string) => by !== 'b'],
 ])('a single diagnosis outwaits the reconnection to a restarted node before it reports %s', (rule, isCut) => {
   const t = cluster({ peer: (peer, by) => ({ ...peer, linkConnected: !(peer.id === 'b' && isCut(by)) }) });
   const findings = findingsOf(t);

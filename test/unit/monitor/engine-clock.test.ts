@@ -60,10 +60,11 @@ async function statesOn(aheadMs: number, ageMs: number): Promise<Record<string, 
 }
 
 test.concurrent.for([60, -60])(
-  'an engine’s clock that is %i minutes ahead makes no creation younger or older',
+  'an engine’s clock that is %i minutes ahead makes no network younger or older',
   async (minutes, { expect }) => {
     const aheadMs = minutes * MINUTE_MS;
     expect(await statesOn(aheadMs, 10 * MINUTE_MS)).toEqual({ made: 'partial', bare: 'partial' });
-    expect(await statesOn(aheadMs, 5000)).toEqual({ made: 'creating' });
+    // A young network may still get its containers. A container without a lease has nobody at work on it.
+    expect(await statesOn(aheadMs, 5000)).toEqual({ made: 'partial' });
   },
 );

@@ -21,7 +21,7 @@ test('the store tells just what changed, and never of a topology that is gone', 
   expect(seen.length).toBe(2);
 });
 
-const row = (change: Partial<ContainerRow['facts']> = {}, createdAt = 0): ContainerRow => ({
+const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
   facts: { ...observed(0, { kind: 'pending' }).container, ...change },
   labels: {
     topology: 't',
@@ -41,7 +41,7 @@ const row = (change: Partial<ContainerRow['facts']> = {}, createdAt = 0): Contai
   networks: [],
   hostNetwork: false,
   command: '',
-  createdAt,
+  createdAt: 0,
 });
 const known = {
   complete: new Set<string>(),
@@ -65,21 +65,19 @@ test('an answer is kept while the same container runs, and never longer', () => 
   expect(answer(row({ cutOffFrom: 't' }))).toBe('unreachable');
 });
 
-test('unfinished: being made while young and somebody is at it, incomplete after that; finished only with the mark', () => {
+test('unfinished: being made while somebody is at it, incomplete after that; finished only with the mark', () => {
   const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), replicas: 1 } as Spec;
-  const two = (createdAt: number) =>
-    ['a', 'b'].map((id) => {
-      const one = row({ id }, createdAt);
-      return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
-    });
-  const state = (createdAt: number, change = {}, rows = two(createdAt)) =>
-    topologiesOf(rows, { ...known, previous: new Map(), ...change })[0]?.state;
-  expect(state(999_000)).toBe('creating');
-  expect(state(999_000, { isAbandoned: () => true })).toBe('incomplete');
-  expect(state(1000)).toBe('incomplete');
-  expect(state(1000, {}, two(1000).slice(1))).toBe('partial');
-  expect(state(1000, { complete: new Set(['t']) })).toBe('complete');
-  expect(state(1000, { making: new Set(['t']) })).toBe('creating');
+  const two = ['a', 'b'].map((id) => {
+    const one = row({ id });
+    return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
+  });
+  const state = (change = {}, rows = two) =>
+    topologiesOf(rows, { ...known, previous: new Map(), isAbandoned: () => true, ...change })[0]?.state;
+  expect(state({ isAbandoned: () => false })).toBe('creating');
+  expect(state()).toBe('incomplete');
+  expect(state({}, two.slice(1))).toBe('partial');
+  expect(state({ complete: new Set(['t']) })).toBe('complete');
+  expect(state({ making: new Set(['t']) })).toBe('creating');
 });
 
 test('fewer nodes than were created may be on machines that were down when we connected', () => {
@@ -102,7 +100,7 @@ test('a network or volume without containers is shown, so that it can be removed
     { topology: 'u', name: 'left' },
     { topology: 't', name: 't' },
   ];
-  const seen = topologiesOf([row()], { ...known, previous: new Map(), remains });
+  const seen = topologiesOf([row()], { ...known, previous: new Map(), remains, isAbandoned: () => true });
   expect(seen.map((s) => `${s.name} ${s.state} ${s.nodes.length}`)).toEqual([
     't partial 1',
     'left partial 0',

@@ -62,7 +62,6 @@ export interface Topology {
   readonly shape: TopologyShape;
   readonly engine: string;
   readonly managed: boolean;
-  readonly madeHere: boolean;
   readonly health: {
     readonly level: 'ok' | 'warning' | 'error' | 'off' | 'pending';
     readonly sentence: string;
@@ -97,17 +96,15 @@ export interface TopologyFinding {
   readonly what: string;
   readonly why: string;
   readonly remedy: string;
-  readonly evidence: readonly { readonly node: string; readonly text: string; readonly words: string }[];
+  readonly evidence: readonly { readonly node: string; readonly text: string }[];
   readonly nodeIds: readonly string[];
   readonly repairable: boolean;
-  readonly mendable: boolean;
 }
 
 export interface FailoverResult {
   readonly from: string;
   readonly to: string;
   readonly pausedMs: number;
-  readonly heldMs: number;
   readonly lostBytes: number | undefined;
   readonly notes: readonly string[];
 }
@@ -140,6 +137,3 @@ export interface RepairResult {
   readonly notes?: readonly string[];
   readonly changedFiles?: readonly string[];
 }
-
-export type TopologyWish = TopologySpec;
-export type SlotWish = ReshardRequest;

@@ -47,7 +47,7 @@ export interface CommonOptions {
   readonly replicas?: number;
   readonly sentinels?: number;
   readonly masterName?: string | undefined;
-  readonly clients?: 'host' | 'containers' | (string & {}) | undefined;
+  readonly clients?: 'host' | 'containers' | undefined;
   readonly masters?: number;
   readonly replicasPerMaster?: number;
   readonly auth?: 'none' | 'password' | 'users';

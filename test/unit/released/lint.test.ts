@@ -1,20 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { expectAsRecorded } from '../../engine/update/recorded-line';
 import { Folder } from '../lint/folder';
-import for160 from './lint-for-1.6.0.json';
-import for170 from './lint-for-1.7.0.json';
 import for180 from './lint-for-1.8.0.json';
 
 /** These fixes can empty a replica, so calling them safe was a wrong result. `--fix` still gives the recorded answers. */
 const WRONGLY_SAFE = ['an error with a safe fix', 'a server in the background, with a safe fix'];
 
-// The answers were recorded from each release. Never record them again. Warnings are left out: they may come and go.
-describe.each([
-  ['1.6.0', for160],
-  ['1.7.0', for170],
-  ['1.8.0', for180],
-])('a script for %s', (_, projects) => {
-  test.each(projects)('that lints $name gets the same exit codes, ids and JSON fields', async (project) => {
+// The answers were recorded from the release. Never record them again. Warnings are left out: they may come and go.
+describe('a script for 1.8.0', () => {
+  test.each(for180)('that lints $name gets the same exit codes, ids and JSON fields', async (project) => {
     const folder = new Folder(Object.fromEntries(Object.entries(project.files)));
     for (const recorded of project.script) {
       const words = recorded.line.split(' ');

@@ -5,12 +5,12 @@ import type { Finding } from '../../../src/domain/model/rules/rule';
 const finding = (id: string, ...nodes: string[]) =>
   ({ id, nodes }) as Pick<Finding, 'id' | 'nodes'> as Finding;
 
-const [first, second] = [finding('deaf-bus/t/n1', 't/n1'), finding('deaf-bus/t/n2', 't/n2')];
+const [first, second] = [finding('bus-unreachable/t/n1', 't/n1'), finding('bus-unreachable/t/n2', 't/n2')];
 
 test('a name needs no quotes, and does not depend on the order of the nodes', () => {
-  const name = findingName(finding('deaf-bus/t/a t/b', 't/a', 't/b'));
+  const name = findingName(finding('bus-unreachable/t/a t/b', 't/a', 't/b'));
   expect(name).toMatch(/^bus-unreachable-[0-9a-f]{6}$/);
-  expect(findingName(finding('deaf-bus/t/a t/b', 't/b', 't/a'))).toBe(name);
+  expect(findingName(finding('bus-unreachable/t/a t/b', 't/b', 't/a'))).toBe(name);
 });
 
 test('a name and an id lead to the same finding', () => {

@@ -14,7 +14,6 @@ const one = (
   role: 'master' | 'replica' | 'sentinel' = 'replica',
 ): LabeledNode => ({
   facts: { id: `c${index}`, name: `n${index}` },
-  createdAt: addition === undefined ? 0 : 1000 + index,
   labels: {
     topology: 't',
     name: 't',

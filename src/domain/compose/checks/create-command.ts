@@ -12,7 +12,7 @@ export interface Creator extends Member {
 
 export const isCreator = (member: Member): member is Creator => member.start.kind === 'creator';
 
-export const CAUSES = ['cluster-never-created', 'strangers'] as const;
+export const CAUSES = ['cluster-never-created', 'not-in-cluster'] as const;
 
 const ADDRESS = /^([^-].*):(\d+)$/;
 

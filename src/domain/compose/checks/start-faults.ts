@@ -299,7 +299,7 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
     span,
     changes: isPlain ? [joinLines] : [],
     advice: text('Write the command on one line.'),
-    causes: ['cluster-never-created', 'strangers', ...EXITS],
+    causes: ['cluster-never-created', 'not-in-cluster', ...EXITS],
   };
 }
 

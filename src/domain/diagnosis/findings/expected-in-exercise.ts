@@ -12,7 +12,7 @@ const EXPECTED: Readonly<Partial<Record<StepId, readonly RuleId[]>>> = {
   replicas: ['two-masters', ...NO_SENTINELS],
   monitor: NO_SENTINELS,
   timeouts: ['settings-differ'],
-  meet: ['strangers', 'bare-master', 'equal-epochs', ...NO_SLOTS],
+  meet: ['not-in-cluster', 'bare-master', 'equal-epochs', ...NO_SLOTS],
   pair: ['bare-master', 'equal-epochs', ...NO_SLOTS],
   slots: NO_SLOTS,
 };

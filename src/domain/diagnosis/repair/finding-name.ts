@@ -1,17 +1,9 @@
 import type { Finding } from '../../model/rules/rule';
 
-/** Clearer names for the rules whose ids are part of released finding ids. */
-const RULE_NAMES: Readonly<Record<string, string>> = {
-  'deaf-bus': 'bus-unreachable',
-  strangers: 'not-in-cluster',
-  'odd-times': 'sentinel-timeouts',
-  'forgetful-master': 'no-persistence',
-};
-
 /** What kind of problem a finding is, such as `open-slots`. */
 export function findingKind({ id }: Pick<Finding, 'id'>): string {
   const [rule = id] = id.split('/');
-  return RULE_NAMES[rule] ?? rule;
+  return rule;
 }
 
 /**

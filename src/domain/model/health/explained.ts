@@ -118,7 +118,7 @@ const HOLDS: readonly RuleId[] = [
   'held-back',
   'failover-disabled',
   'no-candidate',
-  'odd-times',
+  'sentinel-timeouts',
   'writes-paused',
 ];
 const ABSENCE: readonly RuleId[] = [...LINK, 'hanging', 'not-listening', 'no-quorum', 'sentinels-apart'];
@@ -126,7 +126,7 @@ const ABSENCE: readonly RuleId[] = [...LINK, 'hanging', 'not-listening', 'no-quo
 /** The findings that an effect causes on its nodes. */
 const FINDINGS: Readonly<Record<NodeEffect, readonly RuleId[]>> = {
   starts: [...ABSENCE, ...HOLDS, 'refuses-all'],
-  stops: [...ABSENCE, ...HOLDS, 'parts-removed', 'strangers', 'set-aside'],
+  stops: [...ABSENCE, ...HOLDS, 'parts-removed', 'not-in-cluster', 'set-aside'],
   resets: ['no-quorum', 'quorum-too-large', 'sentinels-apart', 'no-candidate'],
   loads: [...LINK, ...HOLDS],
   switches: [

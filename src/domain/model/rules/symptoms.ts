@@ -77,7 +77,7 @@ export const DISCONNECTED: readonly Symptoms[] = [
 /** What follows when a setting keeps cluster nodes apart. */
 export const NOT_JOINED: Symptoms = {
   rules: [
-    'strangers',
+    'not-in-cluster',
     'cluster-never-created',
     'cut-peers',
     'unassigned-slots',

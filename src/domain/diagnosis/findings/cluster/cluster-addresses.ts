@@ -120,7 +120,7 @@ export const driftedAddress: Rule = {
             observation(node, `address ${own.join(', ')}`),
           ])
           .slice(0, 12),
-        explains: [...DISCONNECTED, { rules: ['cut-peers', 'deaf-bus'] }],
+        explains: [...DISCONNECTED, { rules: ['cut-peers', 'bus-unreachable'] }],
         remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
       },
     ];
@@ -216,7 +216,7 @@ function unreachableAnnouncements(all: readonly (MisannouncedEvidence & { node: 
           ),
           observation(node, `${ip}:${port}: ${met}`),
         ]),
-      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['deaf-bus'] }],
+      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['bus-unreachable'] }],
       ...(all.every(({ node }) => awaitsAddress(node))
         ? {
             remedy: advise(
@@ -247,7 +247,7 @@ function wrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): Match[]
       nodes: [to.id],
       evidence: mismatch.evidence,
       remedy: mismatch.remedy,
-      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['deaf-bus'], on: [to.id] }],
+      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['bus-unreachable'], on: [to.id] }],
     },
   ];
 }

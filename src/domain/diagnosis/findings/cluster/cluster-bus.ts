@@ -128,7 +128,7 @@ function downLinks(snapshot: TopologySnapshot): DownLink[] {
 }
 
 export const deafBus: Rule = {
-  id: 'deaf-bus',
+  id: 'bus-unreachable',
   needs: ['cluster'],
   uses: LINK_INPUTS,
   summary: 'Other nodes cannot reach a node over the cluster bus',
@@ -179,7 +179,7 @@ export const deafBus: Rule = {
         explains: [
           ...DISCONNECTED,
           NOT_JOINED,
-          { rules: ['deaf-bus'], on: alsoUnreached(mismatch, unreached) },
+          { rules: ['bus-unreachable'], on: alsoUnreached(mismatch, unreached) },
         ],
       };
     });

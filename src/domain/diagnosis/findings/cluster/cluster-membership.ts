@@ -234,7 +234,7 @@ export const lostMajority: Rule = {
 
 /** A node outside the cluster that the others form: it knows no other nodes, or different ones. */
 export const strangers: Rule = {
-  id: 'strangers',
+  id: 'not-in-cluster',
   needs: ['cluster'],
   uses: ['container', 'config'],
   summary: 'A node is not part of the cluster that the others form',

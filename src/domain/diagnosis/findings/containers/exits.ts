@@ -219,7 +219,7 @@ function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Match
     explains: [
       ...symptomsOfAbsence([node], snapshot),
       ...symptomsOfRefusal([node], snapshot),
-      { rules: ['deaf-bus'], on: [node.id] },
+      { rules: ['bus-unreachable'], on: [node.id] },
     ],
   };
 }

@@ -49,7 +49,7 @@ export const unfinishedAddition: Rule = {
       evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),
       remedy: repairWith({ kind: 'settleAddition', addition: nodes[0].addition }),
       // The members may know the new nodes already. Forgetting them would leave their containers behind.
-      explains: [{ rules: ['leftovers', 'strangers', 'stale-replicas', 'stale-sentinels'] }],
+      explains: [{ rules: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'] }],
     })),
 };
 

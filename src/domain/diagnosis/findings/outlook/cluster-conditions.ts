@@ -63,7 +63,7 @@ const majority: Definition = {
 const bus: Definition = {
   id: 'votes',
   what: text('The nodes reach each other over the cluster bus'),
-  rules: ['deaf-bus', 'cut-peers', 'drifted-address'],
+  rules: ['bus-unreachable', 'cut-peers', 'drifted-address'],
   // An election needs only most of the masters.
   isSurvivable: () => true,
   doubt: (snapshot) => withoutViews(snapshot) ?? unheard(snapshot),
@@ -86,7 +86,7 @@ function unheard(snapshot: TopologySnapshot): Doubt {
 const ownNodes: Definition = {
   id: 'peers',
   what: text('The nodes agree on the members and their slots'),
-  rules: ['same-node-id', 'strangers', 'cluster-never-created', 'two-owners', 'views-differ'],
+  rules: ['same-node-id', 'not-in-cluster', 'cluster-never-created', 'two-owners', 'views-differ'],
   isSurvivable: () => true,
   doubt: withoutViews,
 };

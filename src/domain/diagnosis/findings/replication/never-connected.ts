@@ -67,7 +67,9 @@ const clusterNeverCreated: Rule = {
             ),
           ),
         remedy: repairWith({ kind: 'createCluster' }),
-        explains: [{ rules: ['strangers', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] }],
+        explains: [
+          { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
+        ],
       },
     ];
   },

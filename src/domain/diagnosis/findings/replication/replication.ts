@@ -108,7 +108,7 @@ export const differingImages: Rule = {
 
 /** A master without persistence that the engine restarts automatically: it comes back empty. */
 export const forgetfulMaster: Rule = {
-  id: 'forgetful-master',
+  id: 'no-persistence',
   needs: ['process', 'config'],
   uses: ['container'],
   summary: 'A master does not persist its data but restarts automatically',

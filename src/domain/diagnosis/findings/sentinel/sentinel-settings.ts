@@ -201,7 +201,7 @@ const DOWN_AFTER = { least: 500, most: 120_000 };
 const MAX_FAILOVER_MS = 3_600_000;
 
 export const oddTimes: Rule = {
-  id: 'odd-times',
+  id: 'sentinel-timeouts',
   needs: [],
   uses: ['container'],
   summary: 'The sentinels’ timeouts are far too short or too long',

@@ -115,7 +115,7 @@ export const heldBack: Rule = {
         evidence: held.map(({ node, setting }) => evidenceLine(node, `${setting} ${HELD[setting]}`)),
         remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
         explains: [
-          { rules: ['no-candidate', 'failover-disabled', 'odd-times'] },
+          { rules: ['no-candidate', 'failover-disabled', 'sentinel-timeouts'] },
           // Their repairs would promote the replica.
           ...(wake ? [{ rules: ['no-master', 'owner-away'] as const }] : []),
         ],

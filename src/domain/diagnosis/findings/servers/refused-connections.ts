@@ -163,7 +163,7 @@ export const loopbackOnly: Rule = {
         remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
         explains: [
           ...symptomsOfRefusal(nodes, snapshot),
-          { rules: ['deaf-bus', 'strangers', 'misannounced'], on: idsOf(nodes) },
+          { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
           { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
           { rules: ['cut-peers', 'cluster-never-created', 'unreachable-redirection'] },
         ],

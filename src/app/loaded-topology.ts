@@ -3,6 +3,7 @@ import type { Activity } from '../domain/model/conditions';
 import type { OperationContext } from '../domain/model/operation-context';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import { findNodeByName } from '../domain/model/topology';
+import { awaitLoading, loadingNodesFor } from '../operations/nodes/await-loading';
 import type { Application } from './application';
 
 /**
@@ -18,8 +19,6 @@ export async function loadedTopology(
   except?: string,
 ): Promise<TopologySnapshot> {
   if (!topology.nodes.some(isLoadingData)) return topology;
-  // Loaded on demand: every command comes by here, and hardly any has to wait.
-  const { awaitLoading, loadingNodesFor } = await import('../operations/nodes/await-loading');
   const loading =
     except === undefined
       ? loadingNodesFor(topology, activity)

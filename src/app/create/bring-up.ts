@@ -7,11 +7,7 @@ import type { Spec } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { ofName } from '../../monitor/known-topologies';
 import { secretsFor } from '../../operations/create/new-secrets';
-import {
-  bringUp as bring,
-  finishTopology as finish,
-  waitReady as wait,
-} from '../../operations/lifecycle/bring-up';
+import { createOrStart, finishCreation, waitUntilVerified } from '../../operations/lifecycle/bring-up';
 import { refuseWhileRestoring } from '../../operations/lockout/admit-clients';
 import { createAgain } from '../../operations/rebuild/create-again';
 import { tiltRemarks } from '../../operations/verify/tilted-sentinels';
@@ -36,7 +32,7 @@ export async function waitReady(
   nodes: 'all' | 'running' = 'all',
 ): Promise<void> {
   await refuseWhileRestoring(monitor, topology);
-  await wait(monitor, topology.id, READY_MS, operation, nodes);
+  await waitUntilVerified(monitor, topology.id, READY_MS, operation, nodes);
   await waitForPorts(monitor, topology.id, operation);
 }
 
@@ -86,7 +82,7 @@ export async function bringUp(
     if (there && (await createAgain(monitor, there, withRemarks(app, own), attempt)))
       return { id: there.id, made: true };
     const secrets = secretsFor(spec, password);
-    const { remarks = [], ...brought } = await bring(monitor, spec, own, { secrets, file, loadData });
+    const { remarks = [], ...brought } = await createOrStart(monitor, spec, own, { secrets, file, loadData });
     for (const { what } of remarks) (operation.onRemark ?? app.notify)(what);
     return brought;
   };
@@ -139,7 +135,7 @@ export function finishTopology(
   };
   return runOperation(app, topology, shown, operation, async (own) => {
     if (!(await createAgain(app.monitor, topology, withRemarks(app, own))))
-      await finish(app.monitor, id, own);
+      await finishCreation(app.monitor, id, own);
     await settlePorts(app, id, own);
   });
 }

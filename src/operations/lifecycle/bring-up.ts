@@ -47,7 +47,7 @@ interface BringUpOptions {
  * removed from it, starts stopped nodes and waits until all checks pass. An existing topology is not changed to match the spec.
  * @throws Failure, Cancelled
  */
-export async function bringUp(
+export async function createOrStart(
   monitor: Provisioner,
   spec: Spec,
   operation: OperationContext,
@@ -88,7 +88,7 @@ export async function bringUp(
   if (there.exercise) assertPossible(await monitor.query(there.id), 'wait');
   await refuseWhileRestoring(monitor, there);
   operation.step(text('Waiting until {0} is ready', there.name));
-  await waitReady(monitor, there.id, READY_MS, operation);
+  await waitUntilVerified(monitor, there.id, READY_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.
   if (holdsIn(await readTakeDownRecords(engine, there.id)).length > 0) {
     const release = (own: OperationContext) => releaseHolds(monitor, there.id, own);
@@ -136,7 +136,7 @@ function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologySta
  * were created; otherwise the topology can only be removed. May be repeated.
  * @throws Failure, Cancelled
  */
-export async function finishTopology(
+export async function finishCreation(
   monitor: Provisioner,
   topologyId: string,
   operation: OperationContext,
@@ -191,7 +191,7 @@ export async function finishTopology(
  * @param nodes `running`: stopped nodes do not matter, as long as the others replace them
  * @throws Failure with the checks that failed; Cancelled
  */
-export async function waitReady(
+export async function waitUntilVerified(
   monitor: ServerAccess,
   topologyId: string,
   withinMs: number,

@@ -33,7 +33,7 @@ import { keepOverwritten } from '../failover/keep-overwritten';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
 import { releaseHolds } from '../holds/release-holds';
-import { finishTopology } from '../lifecycle/bring-up';
+import { finishCreation } from '../lifecycle/bring-up';
 import { reconnectNode, startNodes, unpauseNodes } from '../lifecycle/lifecycle';
 import { resumeSentinels } from '../lifecycle/resume-sentinels';
 import { finishMigration, undoMigration } from '../migration/close-migration';
@@ -209,7 +209,7 @@ async function doStep(
       return;
     }
     case 'finishCreation':
-      return finishTopology(monitor, topology.id, operation);
+      return finishCreation(monitor, topology.id, operation);
     case 'endAddition':
       if (step.how === 'finish') remarks.push(...(await finishAddition(monitor, step.node.id, operation)));
       else await removeAddition(monitor, topology, step.addition, operation);

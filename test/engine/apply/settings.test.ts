@@ -3,7 +3,7 @@ import { readDifferences } from '../../../src/app/apply/apply';
 import { LossRefused } from '../../../src/domain/model/loss';
 import { render } from '../../../src/domain/model/text';
 import { CannotChangeInPlace } from '../../../src/domain/topologies/apply/apply-plan';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
 import { Fixture, work } from '../../fixtures/fixture';
@@ -19,7 +19,7 @@ async function crashAndStart(): Promise<void> {
     work(),
   );
   await fixture.startAll(fixture.id);
-  await waitReady(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilVerified(fixture.monitor, fixture.id, 30_000, work());
 }
 
 test('an edited file changes size and settings, for good and in every window', {

@@ -4,7 +4,7 @@ import { proposeClone } from '../../../src/app/proposals/clone';
 import { readFile } from '../../../src/docker/files/files';
 import { render, type Text } from '../../../src/domain/model/text';
 import { specToRepeat } from '../../../src/domain/topologies/export/current-spec';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
@@ -23,7 +23,7 @@ async function stopAndStart(): Promise<void> {
   const ids = fixture.dataNodes.map(({ id }) => id);
   await stopNodes(fixture.monitor, ids, work(), { mayLoseData: ids });
   await fixture.startAll(fixture.id);
-  await waitReady(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilVerified(fixture.monitor, fixture.id, 30_000, work());
 }
 
 const keyCounts = (): Promise<unknown[]> =>

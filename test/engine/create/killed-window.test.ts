@@ -13,7 +13,7 @@ import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';
 import { createMonitor } from '../../../src/features';
 import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { finishTopology } from '../../../src/operations/lifecycle/bring-up';
+import { finishCreation } from '../../../src/operations/lifecycle/bring-up';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { runProgram } from '../../fixtures/client-programs';
@@ -49,7 +49,7 @@ testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['clus
     const seen = monitor.store.topologies.find((t) => t.name === spec.name);
     expect(seen?.state).toBe('incomplete');
     const id = seen?.id ?? '';
-    await finishTopology(monitor, id, work());
+    await finishCreation(monitor, id, work());
     const finished = await monitor.askAll(id);
     expect(finished?.state).toBe('complete');
     expect(finished && topologyHealth(finished).level).toBe('ok');
@@ -92,7 +92,7 @@ test('one that lacks containers says that it can only be removed, and can be', a
   const seen = monitor.store.topologies.find((t) => t.name === spec.name);
   expect(seen?.state).toBe('partial');
   const id = seen?.id ?? '';
-  const error = await finishTopology(monitor, id, work()).catch((e: unknown) => e);
+  const error = await finishCreation(monitor, id, work()).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   expect((error as Failure).remedies).toContain('removeTopology');
   await removeTopology(monitor, id, work());

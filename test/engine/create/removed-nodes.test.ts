@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../src/domain/model/text';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { verifyTopology } from '../../../src/operations/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, node, work } from '../../fixtures/fixture';
@@ -17,7 +17,7 @@ test('a topology is ready although its sentinels remember a removed replica, whi
   await docker('rm', '-f', id);
   await docker('volume', 'rm', ...Mounts.flatMap(({ Name }) => Name ?? []));
 
-  await waitReady(fixture.monitor, t.id, 20_000, work());
+  await waitUntilVerified(fixture.monitor, t.id, 20_000, work());
   const failed = (await verifyTopology(fixture.monitor, t.id, work())).filter((c) => c.outcome === 'failed');
   expect(failed.map(({ what }) => render(what))).toEqual([
     expect.stringMatching(/^Every sentinel knows 1 replica/),

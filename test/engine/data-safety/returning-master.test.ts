@@ -6,7 +6,7 @@ import { sentinelViews } from '../../../src/domain/model/health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { text } from '../../../src/domain/model/text';
 import { containerOf, observedRole, sentinelsMaster } from '../../../src/domain/model/topology';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { killNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ports } from '../../fixtures/by-hand';
 import { succeed } from '../../fixtures/command-line';
@@ -31,7 +31,7 @@ function count(port: () => number | Promise<number>): Counter {
 }
 
 async function counted({ id }: TopologySnapshot): Promise<number> {
-  await waitReady(monitor, id, 60_000, work());
+  await waitUntilVerified(monitor, id, 60_000, work());
   return Number(await fixture.run(headOf(await monitor.query(id)), 'GET', 'n'));
 }
 
@@ -42,7 +42,7 @@ test('a master that was killed and replaced accepts no write at its own address'
   await fixture.see(t.id, 'the failover', 30_000, sentinelsMaster);
   const counter = count(() => portOf(old));
   expect(await startNodes(monitor, [old.id], work())).toEqual([]);
-  await waitReady(monitor, t.id, 60_000, work());
+  await waitUntilVerified(monitor, t.id, 60_000, work());
   expect(await counter.stop()).toBe(0);
 });
 

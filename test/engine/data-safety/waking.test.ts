@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Spec } from '../../../src/domain/model/spec';
 import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { succeed } from '../../fixtures/command-line';
 import { Counter } from '../../fixtures/counter';
 import { docker } from '../../fixtures/docker-command';
@@ -50,7 +50,7 @@ testRows<['sentinel' | 'cluster', 'we' | 'Docker', string, Partial<Spec>]>([
     await isReplaced();
     const before = counter.acknowledged;
     await succeed(...command.split(' '), t.name);
-    await waitReady(monitor, t.id, 60_000, work());
+    await waitUntilVerified(monitor, t.id, 60_000, work());
     expect(await counter.stop()).toBe(before);
     expect(await fixture.run(master, 'INFO', 'replication')).toContain('role:slave');
     // Docker's pause is a crash to the others, so the write that was under way may be missing.

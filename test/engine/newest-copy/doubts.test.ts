@@ -5,7 +5,7 @@ import { containerOf, sentinelsMaster } from '../../../src/domain/model/topology
 import { totalKeys } from '../../../src/domain/topologies/backup/backup';
 import { deleteBackup } from '../../../src/operations/backup/create-backup';
 import { runFailover } from '../../../src/operations/failover/run-failover';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { Counter } from '../../fixtures/counter';
 import { docker } from '../../fixtures/docker-command';
@@ -58,7 +58,7 @@ test('an earlier kill is no consent to lose the writes of a master whose contain
   await killNodes(monitor, [master.id], work());
   await fixture.see(t.id, 'the failover', 30_000, (now) => sentinelsMaster(now)?.id === replica.id);
   await startNodes(monitor, [master.id], work());
-  await waitReady(monitor, t.id, 60_000, work());
+  await waitUntilVerified(monitor, t.id, 60_000, work());
   await runFailover(monitor, t.id, master.id, work());
   await stopNodes(monitor, [replica.id], work());
   await put(master, 15);

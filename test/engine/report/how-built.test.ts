@@ -12,7 +12,7 @@ import { render } from '../../../src/domain/model/text';
 import { findNodeByName, masterOf, ownSlots } from '../../../src/domain/model/topology';
 import { applicationOn } from '../../../src/features';
 import { createTopology } from '../../../src/operations/create/create-topology';
-import { waitReady } from '../../../src/operations/lifecycle/bring-up';
+import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -100,7 +100,7 @@ testRows<[Shape, string, Partial<Spec>]>([
     blanks.set('<password>', (await fixture.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
     await follow(markdown, fresh, blanks);
 
-    await waitReady(fixture.monitor, id, PATIENCE.timeout, work());
+    await waitUntilVerified(fixture.monitor, id, PATIENCE.timeout, work());
     await expect
       .poll(async () => (await diagnoseTopology(app, id)).health, PATIENCE)
       .toMatchObject({ level: 'ok' });
@@ -118,7 +118,7 @@ test('a timeout with two masters names the check as failed', { tags: ['release']
     'NO',
     'ONE',
   );
-  await expect(waitReady(fixture.monitor, topology.id, 0, work())).rejects.toThrow(
+  await expect(waitUntilVerified(fixture.monitor, topology.id, 0, work())).rejects.toThrow(
     'Check failed: Exactly one node is master',
   );
 });

@@ -7,123 +7,16 @@ import type { OutagePeriod } from './domain/diagnosis/history/outage-log';
 import type { HistoryData } from './domain/diagnosis/history/replication-history';
 import type { TimelineChange, TimelineEntry } from './domain/diagnosis/timeline/entry';
 import type { ClientAccess } from './domain/model/observed/client-access';
-import { FAULTS, type Fault } from './domain/model/observed/drill-report';
 import type { FailoverCondition } from './domain/model/rules/examination';
 import type { Finding } from './domain/model/rules/rule';
-import { areMoves, type Move } from './domain/model/slots/move';
 import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './domain/model/snapshot';
 import type { Text } from './domain/model/text';
 import { isRecord } from './domain/model/util/json';
-import type {
-  MigrationEnd,
-  MigrationProgress,
-  MoveMethod,
-} from './domain/topologies/migration/migration-progress';
+import type { MigrationEnd, MigrationProgress } from './domain/topologies/migration/migration-progress';
+import type { PageCall } from './protocol-calls';
 import { isTimelineEntry } from './stored/activity';
 
-/** Actions on a running or interrupted migration; each is also a command. */
-const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;
-
-export type MigrationAction = (typeof MIGRATION_ACTIONS)[number];
-
-/** Node actions the page offers; each is also a command. */
-const NODE_ACTIONS = [
-  'start',
-  'stop',
-  'restart',
-  'pause',
-  'unpause',
-  'kill',
-  'showLogs',
-  'openCli',
-  'copyAddress',
-  'enterPassword',
-  'addReplica',
-  'removeNode',
-  'drill',
-] as const;
-
-export type NodeAction = (typeof NODE_ACTIONS)[number];
-
-/** Topology actions the page offers; each is also a command. */
-const TOPOLOGY_ACTIONS = [
-  'failover',
-  'drill',
-  'drillProgram',
-  'verify',
-  'copyDiagnosis',
-  'enterPassword',
-  'fix',
-  'fixFiles',
-  'refreshEngine',
-  'startAll',
-  'stopAll',
-  'finishTopology',
-  'finishAddition',
-  'removeTopology',
-  'copyConnectionCode',
-  'addShard',
-  'addReplica',
-  'addSentinel',
-  'addSentinels',
-  'doExerciseStep',
-  'endExercise',
-  'startExercise',
-  'saveTopologyReport',
-  'changeSettings',
-  'startTraffic',
-  'chooseTraffic',
-  'removeTraffic',
-] as const;
-
-export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
-
-/** The settings that a drill report recommends changing. */
-const SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
-
-/** Actions on a drill report. */
-const REPORT_ACTIONS = ['copyReport', 'saveReport'] as const;
-
-export type ReportAction = (typeof REPORT_ACTIONS)[number];
-
-/** An action the user requests on a node, on the whole topology or on a drill report. */
-export type CommandCall =
-  | {
-      readonly name: 'node';
-      readonly node: string;
-      readonly action: NodeAction;
-      /** The fault a drill injects; if omitted, the user is asked. */
-      readonly fault?: Fault;
-      /** What to type into the terminal that `openCli` opens. */
-      readonly line?: string;
-    }
-  | {
-      readonly name: 'topology';
-      readonly action: TopologyAction;
-      /** Id of the finding to fix. */
-      readonly finding?: string;
-      /** The line of a Compose project to show, instead of its patch. */
-      readonly place?: { readonly file: string; readonly line: number };
-      /** The setting to change. */
-      readonly setting?: (typeof SETTINGS)[number];
-      /** The drill to repeat, identified by the time its fault began. */
-      readonly drill?: number;
-    }
-  | {
-      readonly name: 'report';
-      readonly action: ReportAction;
-      /** The drill, identified by the time its fault began. */
-      readonly drill: number;
-    };
-
-/** A question from the page; the answer is the {@link CallResult}'s value. */
-export type QueryCall =
-  /** Per-slot statistics from the servers, answered with a `SlotStats` (domain/model/slots/slot-stats.ts). */
-  | { readonly name: 'slotStats' }
-  /** What polling does not tell about a node, answered with {@link NodeDetails}. */
-  | { readonly name: 'nodeDetails'; readonly node: string }
-  /** The cost of these moves, answered with a `MigrationEstimate` (domain/topologies/migration/migration-progress.ts). */
-  | { readonly name: 'estimateMigration'; readonly moves: readonly Move[] };
+export type * from './protocol-calls';
 
 type ShownPart =
   | { readonly rows: readonly (readonly [name: string, value: string])[] }
@@ -137,51 +30,10 @@ export interface NodeDetails {
   readonly sections: readonly { readonly title: string; readonly parts: readonly ShownPart[] }[];
 }
 
-/**
- * Starts or controls a migration. The reply comes once the work has begun; `migration` messages report its progress.
- */
-export type MigrationCall =
-  | { readonly name: 'startMigration'; readonly moves: readonly Move[]; readonly method?: MoveMethod }
-  /** Reverses the moves of an earlier migration, once the user has confirmed that. */
-  | { readonly name: 'moveBack'; readonly moves: readonly Move[] }
-  | { readonly name: 'migration'; readonly action: MigrationAction };
-
-/** Cancels the drill that this window runs on the topology. */
-export interface CancelDrillCall {
-  readonly name: 'cancelDrill';
-}
-
-/** Calls of the console. What comes of them arrives in `console` messages. */
-export type ConsoleCall = {
-  readonly name: 'console';
-} /** `replay` is answered with the text of the last `keep`, without passwords. */ & (
-  | { readonly action: 'replay' | 'close' }
-  /** Keeps what has not been sent, in case the page is discarded. */
-  | { readonly action: 'keep'; readonly unsent: string }
-  | { readonly action: 'cancel'; readonly node: string }
-  /** Ends the SUBSCRIBE or MONITOR of an entry. */
-  | { readonly action: 'stop'; readonly entry: string }
-  /** Answered with the node's `ListedCommand`s (domain/console/command-list.ts). */
-  | { readonly action: 'commands'; readonly node: string }
-  /** Answered with whether the command succeeded. */
-  | { readonly action: 'run'; readonly node: string; readonly line: string; readonly isPasted: boolean }
-);
-
-/** A call that the extension handles for a topology. */
-export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall | CancelDrillCall;
-
-/** Runs a remedy offered with a failed call. */
-interface RemedyCall {
-  readonly name: 'remedy';
-  readonly id: number;
-}
-
-export type PageCall = HostCall | RemedyCall;
-
 /** Messages from the page to the extension. */
-export type ToHost =
+export type ToHost<Call = PageCall> =
   | { readonly kind: 'ready' }
-  | { readonly kind: 'call'; readonly id: number; readonly call: PageCall }
+  | { readonly kind: 'call'; readonly id: number; readonly call: Call }
   /** The user chose the table or the diagram; dashboards opened from now on begin with the same. */
   | { readonly kind: 'showTable'; readonly asTable: boolean }
   /** The user hid, opened or resized the console; dashboards opened from now on begin with the same. */
@@ -203,79 +55,17 @@ export function readConsoleLayout(v: unknown): ConsoleLayout {
   return { isHidden: v.isHidden === true, height, node: typeof v.node === 'string' ? v.node : undefined };
 }
 
-const METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MoveMethod[];
-
-/** Validates a message from the page; undefined if it is malformed or not one of ours. */
-export function parseToHost(v: unknown): ToHost | undefined {
+/** Validates a message from the page, but not the call in it; undefined if it is malformed or not one of ours. */
+export function parseToHost(v: unknown): ToHost<unknown> | undefined {
   if (!isRecord(v)) return undefined;
   if (v.kind === 'ready') return { kind: 'ready' };
   if (v.kind === 'showTable' && typeof v.asTable === 'boolean')
     return { kind: 'showTable', asTable: v.asTable };
   if (v.kind === 'consoleLayout') return { kind: 'consoleLayout', ...readConsoleLayout(v) };
   if (v.kind === 'refused' && typeof v.why === 'string') return { kind: 'refused', why: v.why };
-  if (v.kind !== 'call' || !Number.isSafeInteger(v.id) || !isRecord(v.call)) return undefined;
-  const call = pageCall(v.call);
-  return call && { kind: 'call', id: v.id as number, call };
-}
-
-function pageCall(call: Record<string, unknown>): PageCall | undefined {
-  if (call.name === 'node' && typeof call.node === 'string') {
-    const action = NODE_ACTIONS.find((a) => a === call.action);
-    const fault = FAULTS.find((f) => f === call.fault);
-    const line = typeof call.line === 'string' && { line: call.line };
-    return action && { name: 'node', node: call.node, action, ...(fault && { fault }), ...line };
-  }
-  if (call.name === 'report' && typeof call.drill === 'number') {
-    const action = REPORT_ACTIONS.find((a) => a === call.action);
-    return action && { name: 'report', action, drill: call.drill };
-  }
-  if (call.name === 'topology') {
-    const action = TOPOLOGY_ACTIONS.find((a) => a === call.action);
-    const finding = typeof call.finding === 'string' ? { finding: call.finding } : {};
-    const setting = SETTINGS.find((s) => s === call.setting);
-    const drill = typeof call.drill === 'number' && { drill: call.drill };
-    const { file, line } = isRecord(call.place) ? call.place : {};
-    const place = typeof file === 'string' && typeof line === 'number' && { place: { file, line } };
-    return (
-      action && { name: 'topology', action, ...finding, ...(setting && { setting }), ...drill, ...place }
-    );
-  }
-  if (call.name === 'slotStats' || call.name === 'cancelDrill') return { name: call.name };
-  if (call.name === 'nodeDetails' && typeof call.node === 'string')
-    return { name: call.name, node: call.node };
-  if (call.name === 'remedy' && typeof call.id === 'number') return { name: 'remedy', id: call.id };
-  return call.name === 'console' ? consoleCall(call) : movingCall(call);
-}
-
-function consoleCall({
-  action,
-  node,
-  line,
-  isPasted,
-  unsent,
-  entry,
-}: Record<string, unknown>): ConsoleCall | undefined {
-  const name = 'console';
-  if (action === 'replay') return { name, action };
-  if (action === 'keep' && typeof unsent === 'string') return { name, action, unsent };
-  if (action === 'stop' && typeof entry === 'string') return { name, action, entry };
-  if (typeof node !== 'string') return undefined;
-  if (action === 'commands' || action === 'cancel') return { name, action, node };
-  return action === 'run' && typeof line === 'string'
-    ? { name, action, node, line, isPasted: isPasted === true }
+  return v.kind === 'call' && Number.isSafeInteger(v.id)
+    ? { kind: 'call', id: Number(v.id), call: v.call }
     : undefined;
-}
-
-function movingCall(call: Record<string, unknown>): PageCall | undefined {
-  const { name, moves } = call;
-  if ((name === 'estimateMigration' || name === 'moveBack') && areMoves(moves)) return { name, moves };
-  if (name === 'startMigration' && areMoves(moves)) {
-    const method = METHODS.find((m) => m === call.method);
-    return { name, moves, ...(method && { method }) };
-  }
-  const action = MIGRATION_ACTIONS.find((a) => a === call.action);
-  if (name === 'migration' && action) return { name, action };
-  return undefined;
 }
 
 /** The part of a topology the page receives. It leaves out the spec, and with it everything the user typed. */
@@ -387,7 +177,7 @@ export type WantedView =
   /** The id of the node whose details to show. */
   | { readonly inspect: string };
 
-/** `value` is the answer to a {@link QueryCall}; actions have none. */
+/** `value` is the answer to a `QueryCall`; actions have none. */
 export type CallResult =
   | { readonly ok: true; readonly value?: unknown }
   | { readonly ok: false; readonly message: string; readonly remedies?: readonly OfferedRemedy[] };

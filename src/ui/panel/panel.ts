@@ -78,6 +78,7 @@ export class Panel implements vscode.Disposable {
   #selected: string | undefined;
   #ready = false;
   #hasConsole = false;
+  #isDisposed = false;
   #visible: boolean | undefined;
   readonly #pace = new Pace(() => this.#soon());
 
@@ -134,6 +135,7 @@ export class Panel implements vscode.Disposable {
 
   /** Stops serving the page. The panel itself is closed by VS Code or {@link Panels}. */
   dispose(): void {
+    this.#isDisposed = true;
     clearTimeout(this.#timer);
     this.#programs.dispose();
     this.#access.dispose();
@@ -242,7 +244,6 @@ export class Panel implements vscode.Disposable {
     } else if (message.kind === 'consoleLayout') {
       this.#remember(CONSOLE_LAYOUT, readConsoleLayout(message));
     } else {
-      this.#hasConsole ||= message.call.name === 'console';
       this.#answer(message.id, message.call).catch((error: unknown) =>
         this.#options.log.error(`panel ${this.#id}: ${errorMessage(error)}`),
       );
@@ -252,7 +253,12 @@ export class Panel implements vscode.Disposable {
   /**
    * Handles a call from the page, however long it takes, and meanwhile keeps telling the page that it is in progress.
    */
-  async #answer(id: number, call: PageCall): Promise<void> {
+  async #answer(id: number, unchecked: unknown): Promise<void> {
+    const call = (await import('../../protocol-calls')).parsePageCall(unchecked);
+    if (this.#isDisposed) return;
+    if (!call)
+      return this.#refusals.tell(`panel ${this.#id}: rejected a call that is not part of the protocol`);
+    this.#hasConsole ||= call.name === 'console';
     const timer = setInterval(() => this.#post({ kind: 'working', id }), WORKING_MS);
     // A reloaded page numbers its calls from 1 again, and must not receive the reply to an earlier call with the same
     // id.

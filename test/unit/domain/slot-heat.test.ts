@@ -8,7 +8,7 @@ import {
   UNTOLD,
 } from '../../../src/domain/model/slots/slot-stats';
 import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { parseToHost } from '../../../src/protocol';
+import { parsePageCall } from '../../../src/protocol-calls';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 function read(reply: unknown): unknown[] {
@@ -97,6 +97,5 @@ test('a message is checked before it is believed', () => {
 });
 
 test('the page may ask for it', () => {
-  const ask = { kind: 'call', id: 7, call: { name: 'slotStats', node: 'ignored' } };
-  expect(parseToHost(ask)).toEqual({ kind: 'call', id: 7, call: { name: 'slotStats' } });
+  expect(parsePageCall({ name: 'slotStats', node: 'ignored' })).toEqual({ name: 'slotStats' });
 });

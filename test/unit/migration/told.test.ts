@@ -6,7 +6,8 @@ import type {
 } from '../../../src/domain/topologies/migration/migration-progress';
 import { migrationEnd, migrationLine } from '../../../src/domain/topologies/migration/migration-progress';
 import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { parseToHost, parseToPage } from '../../../src/protocol';
+import { parseToPage } from '../../../src/protocol';
+import { parsePageCall } from '../../../src/protocol-calls';
 import { feedOf } from '../../fixtures/offline/no-records';
 
 const progress: MigrationProgress = {
@@ -90,20 +91,18 @@ test('a page is told how a migration goes and how it ended, each once, and anew 
 
 describe('what travels between page and host is checked', () => {
   const moves = [{ from: 'a', to: 'b', slots: [[0, 9]] }];
-  const call = (call: unknown) => parseToHost({ kind: 'call', id: 1, call });
 
   test.each([
     { name: 'estimateMigration', moves },
     { name: 'startMigration', moves },
     { name: 'startMigration', moves, method: 'atomic' },
     { name: 'migration', action: 'undo' },
-  ])('%j is taken', (one) => expect(call(one)).toEqual({ kind: 'call', id: 1, call: one }));
+  ])('%j is taken', (one) => expect(parsePageCall(one)).toEqual(one));
 
   test('an unknown method is left out: the best is chosen', () => {
-    expect(call({ name: 'startMigration', moves, method: 'magic' })).toEqual({
-      kind: 'call',
-      id: 1,
-      call: { name: 'startMigration', moves },
+    expect(parsePageCall({ name: 'startMigration', moves, method: 'magic' })).toEqual({
+      name: 'startMigration',
+      moves,
     });
   });
 
@@ -112,7 +111,8 @@ describe('what travels between page and host is checked', () => {
     { name: 'estimateMigration', moves: [{ from: 'a', to: 'b', slots: [[0, 16384]] }] },
     { name: 'startMigration', moves: [{ from: 1, to: 'b', slots: [] }] },
     { name: 'migration', action: 'explode' },
-  ])('%j is not', (one) => expect(call(one)).toBeUndefined());
+    { name: 'console', action: 'close' },
+  ])('%j is not', (one) => expect(parsePageCall(one)).toBeUndefined());
 
   test('forms and progress reach the page, nonsense does not', () => {
     expect(parseToPage({ kind: 'open', form: 'drain', node: 'x' })).toBeDefined();

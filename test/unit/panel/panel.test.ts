@@ -184,6 +184,7 @@ test('a page is told every 10 s that its call is being worked on, until it is an
   panels.open('t1');
   const panel = only(openedPanels);
   panel.say({ kind: 'call', id: 1, call: { name: 'topology', action: 'drill' } });
+  await vi.dynamicImportSettled();
   await vi.advanceTimersByTimeAsync(200_000);
   expect(panel.sent).toEqual(Array.from({ length: 20 }, () => ({ kind: 'working', id: 1 })));
   finish();
@@ -197,9 +198,11 @@ test('a page that was made anew is not given the reply to a call of the one befo
   panels.open('t1');
   const panel = only(openedPanels);
   panel.say({ kind: 'call', id: 1, call: { name: 'topology', action: 'drill' } });
+  await vi.dynamicImportSettled();
   panel.turn(false);
   panel.turn(true);
   panel.say({ kind: 'call', id: 1, call: { name: 'topology', action: 'verify' } });
+  await vi.dynamicImportSettled();
   finish[0]?.();
   await vi.advanceTimersByTimeAsync(0);
   expect(panel.sent).toEqual([]);
@@ -217,10 +220,11 @@ test.each([
   { kind: 'call', id: 1, call: null },
   { kind: 'refused', why: {} },
   [],
-])('a message that is not in the protocol is refused and logged: %j', (message) => {
+])('a message that is not in the protocol is refused and logged: %j', async (message) => {
   const { panels, log, runPageCall } = setUp();
   panels.open('t1');
   only(openedPanels).say(message);
+  await vi.dynamicImportSettled();
   expect(log.warn).toHaveBeenCalledOnce();
   expect(runPageCall).not.toHaveBeenCalled();
 });
@@ -328,11 +332,21 @@ test('what a command wants shown is sent once, after what the page needs to know
 test.each<PageCall>([
   { name: 'node', node: 't1/a', action: 'drill', fault: 'freeze' },
   { name: 'report', action: 'saveReport', drill: 7 },
-])('what the page asks for arrives as it was sent: $name', (call) => {
+])('what the page asks for arrives as it was sent: $name', async (call) => {
   const { panels, runPageCall } = setUp();
   panels.open('t1');
   only(openedPanels).say({ kind: 'call', id: 1, call });
+  await vi.dynamicImportSettled();
   expect(runPageCall).toHaveBeenCalledWith('t1', call);
+});
+
+test('a call that arrives as its dashboard is closed opens no console', async () => {
+  const { panels, runPageCall } = setUp();
+  panels.open('t1');
+  only(openedPanels).say({ kind: 'call', id: 1, call: { name: 'console', action: 'replay' } });
+  panels.dispose();
+  await vi.dynamicImportSettled();
+  expect(runPageCall).not.toHaveBeenCalled();
 });
 
 test('engine trouble is told with its cause', () => {

@@ -1,0 +1,167 @@
+/** What the page may ask of the extension. The page imports only the types, and the extension loads zod for the first call. */
+import * as z from 'zod/mini';
+import { FAULTS } from './domain/model/observed/drill-report';
+import { areMoves, type Move } from './domain/model/slots/move';
+import type { MoveMethod } from './domain/topologies/migration/migration-progress';
+
+/** Actions on a running or interrupted migration; each is also a command. */
+const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;
+
+export type MigrationAction = (typeof MIGRATION_ACTIONS)[number];
+
+/** Node actions the page offers; each is also a command. */
+const NODE_ACTIONS = [
+  'start',
+  'stop',
+  'restart',
+  'pause',
+  'unpause',
+  'kill',
+  'showLogs',
+  'openCli',
+  'copyAddress',
+  'enterPassword',
+  'addReplica',
+  'removeNode',
+  'drill',
+] as const;
+
+export type NodeAction = (typeof NODE_ACTIONS)[number];
+
+/** Topology actions the page offers; each is also a command. */
+const TOPOLOGY_ACTIONS = [
+  'failover',
+  'drill',
+  'drillProgram',
+  'verify',
+  'copyDiagnosis',
+  'enterPassword',
+  'fix',
+  'fixFiles',
+  'refreshEngine',
+  'startAll',
+  'stopAll',
+  'finishTopology',
+  'finishAddition',
+  'removeTopology',
+  'copyConnectionCode',
+  'addShard',
+  'addReplica',
+  'addSentinel',
+  'addSentinels',
+  'doExerciseStep',
+  'endExercise',
+  'startExercise',
+  'saveTopologyReport',
+  'changeSettings',
+  'startTraffic',
+  'chooseTraffic',
+  'removeTraffic',
+] as const;
+
+export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
+
+/** The settings that a drill report recommends changing. */
+const SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
+
+/** Actions on a drill report. */
+const REPORT_ACTIONS = ['copyReport', 'saveReport'] as const;
+
+export type ReportAction = (typeof REPORT_ACTIONS)[number];
+
+const METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MoveMethod[];
+
+const node = z.string();
+const moves = z.custom<readonly Move[]>(areMoves);
+/** A drill is identified by the time its fault began. */
+const drill = z.number();
+
+const commandCall = z.discriminatedUnion('name', [
+  z.object({
+    name: z.literal('node'),
+    node,
+    action: z.enum(NODE_ACTIONS),
+    /** The fault a drill injects; if omitted, the user is asked. */
+    fault: z.optional(z.enum(FAULTS)),
+    /** What to type into the terminal that `openCli` opens. */
+    line: z.optional(z.string()),
+  }),
+  z.object({
+    name: z.literal('topology'),
+    action: z.enum(TOPOLOGY_ACTIONS),
+    /** Id of the finding to fix. */
+    finding: z.optional(z.string()),
+    /** The line of a Compose project to show, instead of its patch. */
+    place: z.optional(z.object({ file: z.string(), line: z.number() })),
+    /** The setting to change. */
+    setting: z.optional(z.enum(SETTINGS)),
+    /** The drill to repeat. */
+    drill: z.optional(drill),
+  }),
+  z.object({ name: z.literal('report'), action: z.enum(REPORT_ACTIONS), drill }),
+]);
+
+/** An action the user requests on a node, on the whole topology or on a drill report. */
+export type CommandCall = z.infer<typeof commandCall>;
+
+const queryCall = z.discriminatedUnion('name', [
+  /** Per-slot statistics from the servers, answered with a `SlotStats` (domain/model/slots/slot-stats.ts). */
+  z.object({ name: z.literal('slotStats') }),
+  /** What polling does not tell about a node, answered with `NodeDetails`. */
+  z.object({ name: z.literal('nodeDetails'), node }),
+  /** The cost of these moves, answered with a `MigrationEstimate` (domain/topologies/migration/migration-progress.ts). */
+  z.object({ name: z.literal('estimateMigration'), moves }),
+]);
+
+/** A question from the page; the answer is the `CallResult`'s value. */
+export type QueryCall = z.infer<typeof queryCall>;
+
+const migrationCall = z.discriminatedUnion('name', [
+  z.object({
+    name: z.literal('startMigration'),
+    moves,
+    method: z.catch(z.optional(z.enum(METHODS)), undefined),
+  }),
+  /** Reverses the moves of an earlier migration, once the user has confirmed that. */
+  z.object({ name: z.literal('moveBack'), moves }),
+  z.object({ name: z.literal('migration'), action: z.enum(MIGRATION_ACTIONS) }),
+]);
+
+/** Starts or controls a migration. The reply comes once the work has begun; `migration` messages report its progress. */
+export type MigrationCall = z.infer<typeof migrationCall>;
+
+const name = z.literal('console');
+const consoleCall = z.discriminatedUnion('action', [
+  /** Answered with the text of the last `keep`, without passwords. */
+  z.object({ name, action: z.literal('replay') }),
+  /** Keeps what has not been sent, in case the page is discarded. */
+  z.object({ name, action: z.literal('keep'), unsent: z.string() }),
+  z.object({ name, action: z.literal('cancel'), node }),
+  /** Ends the SUBSCRIBE or MONITOR of an entry. */
+  z.object({ name, action: z.literal('stop'), entry: z.string() }),
+  /** Answered with the node's `ListedCommand`s (domain/console/command-list.ts). */
+  z.object({ name, action: z.literal('commands'), node }),
+  /** Answered with whether the command succeeded. */
+  z.object({ name, action: z.literal('run'), node, line: z.string(), isPasted: z.boolean() }),
+]);
+
+/** Calls of the console. What comes of them arrives in `console` messages. Only the extension closes it. */
+export type ConsoleCall = z.infer<typeof consoleCall> | { name: 'console'; action: 'close' };
+
+/** Cancels the drill that this window runs on the topology. */
+const cancelDrillCall = z.object({ name: z.literal('cancelDrill') });
+
+export type CancelDrillCall = z.infer<typeof cancelDrillCall>;
+
+/** Runs a remedy offered with a failed call. */
+const remedyCall = z.object({ name: z.literal('remedy'), id: z.number() });
+
+/** A call that the extension handles for a topology. */
+export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall | CancelDrillCall;
+
+export type PageCall = HostCall | z.infer<typeof remedyCall>;
+
+const pageCall = z.union([commandCall, queryCall, migrationCall, consoleCall, cancelDrillCall, remedyCall]);
+
+/** Undefined if it is malformed or not one of ours. */
+export const parsePageCall = (call: unknown): PageCall | undefined => pageCall.safeParse(call).data;

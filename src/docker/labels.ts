@@ -1,15 +1,7 @@
-import type { Backup, BackupShard } from '../domain/model/backup';
-import { containsPassword } from '../domain/model/mask';
 import type { IntendedRole } from '../domain/model/snapshot';
-import { APP_RIGHTS, type Shape, type Spec } from '../domain/model/spec';
-import { isRecord, parseJson } from '../domain/model/util/json';
-import {
-  extraConfigProblem,
-  imageProblem,
-  masterNameProblem,
-  nameProblem,
-  setsNodeTimeout,
-} from '../domain/topologies/create/validate-spec';
+import type { Shape, Spec } from '../domain/model/spec';
+import { nameProblem } from '../domain/topologies/create/validate-spec';
+import { isShape, readSpec } from '../stored/spec';
 
 const PREFIX = 'redis-topology-lab.';
 
@@ -31,7 +23,7 @@ export const LABEL = {
   spec: `${PREFIX}spec`,
   /** The topology file it was created from; not set by version 1.0.0. */
   file: `${PREFIX}file`,
-  /** The machine of a Swarm on which a node belongs (swarm-router.ts); not set by earlier versions. */
+  /** The machine of a Swarm on which a node belongs (swarm-router.ts). */
   machine: `${PREFIX}machine`,
   /** The number of nodes in the plan. */
   nodes: `${PREFIX}nodes`,
@@ -124,8 +116,6 @@ export interface NodeLabels extends TopologyLabels {
   readonly creator?: string | undefined;
   readonly spec: Spec | undefined;
 }
-
-const SHAPES: readonly unknown[] = ['replication', 'sentinel', 'cluster'] satisfies Shape[];
 
 const ROLES: readonly string[] = ['master', 'replica', 'sentinel'] satisfies IntendedRole[];
 
@@ -245,8 +235,6 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
 const isWord = (value: string | undefined): value is string =>
   value !== undefined && /^[a-z0-9][a-z0-9-]*$/i.test(value);
 
-export const isShape = (value: unknown): value is Shape => SHAPES.includes(value);
-
 function isRole(value: string | undefined): value is IntendedRole {
   return value !== undefined && ROLES.includes(value);
 }
@@ -256,110 +244,3 @@ function whole(value: string | undefined, least: number, most: number): number |
   const n = Number(value);
   return n >= least && n <= most ? n : undefined;
 }
-
-/**
- * Reads the spec from a label's JSON. Returns undefined unless it is valid for the shape: callers rely on its fields
- * being present, and on nothing reaching a file or command that the user could not have asked for. Never throws.
- */
-export function readSpec(json: string | undefined, shape: Shape): Spec | undefined {
-  const value = parseJson(json);
-  // Version 1.0 accepted some passwords as extra configuration lines. Servers have the topology's own password without
-  // them, and from here they would reach files, exports, and the labels of new nodes. It also accepted a node timeout,
-  // which had no effect.
-  if (isRecord(value) && Array.isArray(value.extraConfig))
-    value.extraConfig = value.extraConfig.filter(
-      (line) => typeof line !== 'string' || !(containsPassword(line) || setsNodeTimeout(line)),
-    );
-  return isSpec(value, shape) ? value : undefined;
-}
-
-const NUMBERS: Readonly<Record<Shape, readonly string[]>> = {
-  replication: ['replicas'],
-  sentinel: [
-    'replicas',
-    'sentinels',
-    'quorum',
-    'firstSentinelPort',
-    'downAfterMs',
-    'failoverTimeoutMs',
-    'parallelSyncs',
-  ],
-  cluster: ['masters', 'replicasPerMaster', 'nodeTimeoutMs'],
-};
-
-function isSpec(value: unknown, shape: Shape): value is Spec {
-  if (!isRecord(value)) return false;
-  const spec = value;
-  const lines = spec.extraConfig;
-  return (
-    spec.shape === shape &&
-    typeof spec.name === 'string' &&
-    nameProblem(spec.name, []) === undefined &&
-    typeof spec.image === 'string' &&
-    imageProblem(spec.image) === undefined &&
-    (spec.auth === 'none' || spec.auth === 'password' || spec.auth === 'users') &&
-    (spec.appRights === undefined || APP_RIGHTS.some((rights) => rights === spec.appRights)) &&
-    (spec.tls === undefined || spec.tls === true) &&
-    (spec.clients === undefined || spec.clients === 'host' || spec.clients === 'containers') &&
-    (spec.masterName === undefined ||
-      (typeof spec.masterName === 'string' && masterNameProblem(spec.masterName) === undefined)) &&
-    (spec.persistence === 'none' || spec.persistence === 'aof' || spec.persistence === 'rdb') &&
-    (spec.maxmemoryMb === undefined || Number.isFinite(spec.maxmemoryMb)) &&
-    Array.isArray(lines) &&
-    lines.every((line) => typeof line === 'string' && extraConfigProblem(line) === undefined) &&
-    ['firstPort', ...NUMBERS[shape]].every((key) => Number.isFinite(spec[key]))
-  );
-}
-
-/** Version of the backup record's format. */
-const BACKUP_VERSION = 1;
-
-/**
- * The labels of the volume that holds a backup's files. Without a record volume, they mean that the backup is
- * unfinished.
- */
-export function filesLabels(id: string, name: string, topology: string): Record<string, string> {
-  return { [LABEL.saved]: id, [LABEL.savedName]: name, [LABEL.savedFrom]: topology };
-}
-
-/** The labels of the record volume, which is created last: it marks the backup as complete and describes it. */
-export function recordLabels(backup: Backup): Record<string, string> {
-  const { id, name, topology } = backup;
-  return {
-    ...filesLabels(id, name, topology.name),
-    [LABEL.savedRecord]: JSON.stringify({ version: BACKUP_VERSION, ...backup }),
-  };
-}
-
-/** Reads a backup record. Anyone can write labels, so incomplete or invalid ones yield undefined, never an error. */
-export function readBackupLabel(labels: Readonly<Record<string, string>>): Backup | undefined {
-  const id = labels[LABEL.saved];
-  const record = parseJson(labels[LABEL.savedRecord]);
-  if (id === undefined || !isRecord(record) || record.version !== BACKUP_VERSION || record.id !== id)
-    return undefined;
-  const { name, topology, shape, server, at, shards } = record;
-  if (typeof name !== 'string' || typeof server !== 'string' || !isNumber(at)) return undefined;
-  if (!isOrigin(topology) || !isShape(shape)) return undefined;
-  if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
-  const spec = readSpec(JSON.stringify(record.spec), shape);
-  return { id, name, topology, shape, spec, server, at, shards };
-}
-
-const isNumber = (value: unknown): value is number => Number.isFinite(value);
-
-const isOrigin = (value: unknown): value is Backup['topology'] =>
-  isRecord(value) && typeof value.id === 'string' && typeof value.name === 'string';
-
-/** The file name becomes part of a path, so it must not contain a folder. */
-const isShard = (value: unknown): value is BackupShard =>
-  isRecord(value) &&
-  typeof value.node === 'string' &&
-  typeof value.file === 'string' &&
-  /^(?!\.+$)[\w.-]+$/.test(value.file) &&
-  isNumber(value.keys) &&
-  isNumber(value.bytes) &&
-  (value.foreignSlots === undefined ||
-    (Array.isArray(value.foreignSlots) && value.foreignSlots.every(isRange)));
-
-const isRange = (value: unknown): boolean =>
-  Array.isArray(value) && value.length === 2 && value.every(isNumber);

@@ -2,10 +2,8 @@ import type { ContainerRow } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import { LABEL, writeTopologyLabels } from '../docker/labels';
 import { createVolume, type VolumeRow } from '../docker/volumes/volumes';
-import { STEPS } from '../domain/model/exercise-steps';
-import type { ExerciseProgress, TopologySnapshot } from '../domain/model/snapshot';
-import type { Shape } from '../domain/model/spec';
-import { isRecord, parseJson } from '../domain/model/util/json';
+import type { TopologySnapshot } from '../domain/model/snapshot';
+import { parseCopies, readExerciseRecord } from '../stored/exercise-records';
 import type { ExerciseRecord, Store } from './store';
 
 /**
@@ -31,34 +29,6 @@ export function writeExercise(
   });
 }
 
-interface Copies {
-  /** ms since 1970. */
-  readonly at: number;
-  readonly nodes: ExerciseProgress['copiedKeys'];
-}
-
-/** Releases up to 1.8 wrote none. */
-function parseCopies(json: string | undefined): Copies {
-  const value = parseJson(json);
-  const { at, nodes } = isRecord(value) ? value : {};
-  const isValid =
-    typeof at === 'number' &&
-    isRecord(nodes) &&
-    Object.values(nodes).every(
-      (one) => isRecord(one) && typeof one.count === 'number' && typeof one.history === 'string',
-    );
-  return isValid ? { at, nodes: nodes as Copies['nodes'] } : { at: 0, nodes: undefined };
-}
-
-/** Anyone can write labels, so an invalid one yields undefined. */
-export function parseRecord(value = ''): ExerciseRecord | undefined {
-  if (value === 'ended') return value;
-  const match = /^(replication|sentinel|cluster)-(\d+)$/.exec(value);
-  if (!match) return undefined;
-  const shape = match[1] as Shape;
-  return { shape, done: Math.min(Number(match[2]), STEPS[shape].length) };
-}
-
 /** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
 export async function readExercises(
   listVolumes: () => Promise<readonly VolumeRow[]>,
@@ -73,7 +43,7 @@ export async function readExercises(
   }));
   // Of the records of one step, the store keeps the first.
   for (const { labels, nodes } of volumes.sort((a, b) => b.at - a.at)) {
-    const record = parseRecord(labels[LABEL.exercise]);
+    const record = readExerciseRecord(labels[LABEL.exercise]);
     if (record)
       store.setExercise(
         labels[LABEL.topology] ?? '',

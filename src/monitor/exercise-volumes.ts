@@ -4,8 +4,9 @@ import { listTopologyVolumes } from '../docker/volumes/volumes';
 import { EXERCISE_ORDER } from '../domain/model/exercise-steps';
 import { errorMessage } from '../domain/model/failure';
 import type { ExerciseProgress, TopologySnapshot } from '../domain/model/snapshot';
+import { readExerciseRecord } from '../stored/exercise-records';
 import type { Diagnoser } from './diagnoser';
-import { parseRecord, writeExercise } from './exercise-records';
+import { writeExercise } from './exercise-records';
 import { finishExercises } from './finish-exercises';
 import type { Store } from './store';
 import type { TopologySource } from './topology-source';
@@ -21,7 +22,7 @@ export async function listExercises(engine: Engine, store: Store): Promise<Exerc
   const found = new Map<string, Exercise>();
   for (const { labels } of await listTopologyVolumes(engine)) {
     const topology = store.get(labels[LABEL.topology] ?? '');
-    const progress = parseRecord(labels[LABEL.exercise]);
+    const progress = readExerciseRecord(labels[LABEL.exercise]);
     if (
       topology &&
       typeof progress === 'object' &&

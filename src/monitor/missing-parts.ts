@@ -2,10 +2,10 @@ import { type ContainerRow, holderIn, isInFormerNetwork } from '../docker/contai
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../docker/networks/networks';
-import { type NodeVolume, readNodeVolume } from '../docker/volumes/node-volumes';
 import { listTopologyVolumes, type VolumeRow } from '../docker/volumes/volumes';
-import type { MissingNode, MissingParts } from '../domain/model/snapshot';
+import type { MissingParts } from '../domain/model/snapshot';
 import { sharesNetwork } from '../domain/model/spec';
+import { type NodeVolume, readNodeVolume } from '../stored/node-volumes';
 
 /** What topologies have on an engine besides containers. */
 export interface Remains {
@@ -59,17 +59,4 @@ function lacksNetwork(containers: readonly ContainerRow[], network: NetworkRow |
   return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
 }
 
-/** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
-export function missingNode(from: NodeVolume, place: number): MissingNode {
-  const { topology, node, container, volume, machine, isSentinel, labels } = from;
-  return {
-    id: `${topology}/${node}`,
-    name: node,
-    intended: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
-    shard: labels?.shard,
-    index: labels?.index ?? place,
-    port: from.port ?? 0,
-    remains: { containerName: container, volumeName: volume, machine },
-    answer: { kind: 'pending' },
-  };
-}
+export { missingNode } from '../stored/node-volumes';

@@ -22,7 +22,7 @@ export interface ViewState {
 }
 
 /**
- * Reads the state that VS Code kept, which may come from an older version.
+ * Reads the state that VS Code kept. Any field may be missing.
  * @param prefersTable whether to begin with the table if there is none, because the dashboard is new
  */
 export function readView(kept: unknown, prefersTable: boolean): ViewState {

@@ -13,7 +13,7 @@ export interface StepWork {
   readonly id: StepId;
   readonly sent: ConsoleEntry[];
   readonly credits: ReadonlyMap<ConsoleEntry, Credit>;
-  /** What releases up to 1.6 recorded in place of evidence. By node: two windows may both have recorded it. */
+  /** Checks that were recorded without evidence. By node: two windows may both have recorded it. */
   readonly checks: Map<string, ConsoleEntry>;
 }
 

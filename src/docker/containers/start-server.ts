@@ -13,7 +13,7 @@ import type { BundledModules } from '../../domain/model/observed/evidence';
 import { sharesNetwork } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { getOrCreate } from '../../domain/model/util/cache';
-import { withLoaderRights } from '../../domain/topologies/create/acl';
+import { withLoaderRights } from '../../stored/node-files';
 import type { Engine } from '../engine';
 import { isNotFound, isRefusal } from '../engine-errors';
 import { replaceFile } from '../files/file-owners';

@@ -1,16 +1,14 @@
 /**
  * Keeps the spec of a changed topology in the label of an empty volume. Labels cannot change, so each version is a new
- * volume, and the highest revision counts. Earlier releases ignore these volumes, but remove them with their topology.
+ * volume, and the highest revision counts.
  */
 
 import { machinesOf } from '../../domain/model/machines';
-import type { UnfinishedChange } from '../../domain/model/observed/unfinished-change';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { isRecord, parseJson } from '../../domain/model/util/json';
 import type { AppliedRecord } from '../../domain/topologies/apply/applied-record';
-import { imageProblem } from '../../domain/topologies/create/validate-spec';
+import { readAppliedRecord } from '../../stored/applied-record';
 import type { Engine } from '../engine';
-import { isShape, LABEL, readSpec, writeTopologyLabels } from '../labels';
+import { LABEL, writeTopologyLabels } from '../labels';
 import {
   createVolume,
   listAppliedVolumes,
@@ -29,7 +27,7 @@ export function appliedRecordsIn(all: readonly VolumeRow[]): Map<string, Applied
   const volumes = withLabel(all, LABEL.applied).sort((a, b) => revisionOf(a) - revisionOf(b));
   return new Map(
     volumes.flatMap(({ labels }) => {
-      const record = parseRecord(labels[LABEL.applied] ?? '');
+      const record = readAppliedRecord(labels[LABEL.applied] ?? '');
       return record ? [[labels[LABEL.topology] ?? '', record] as const] : [];
     }),
   );
@@ -53,25 +51,3 @@ export async function writeAppliedRecord(
   }
   for (const volume of old) await removeVolume(engine, volume.name);
 }
-
-/** Anyone can write labels, so an invalid one yields undefined, never an error. */
-export function parseRecord(json: string): AppliedRecord | undefined {
-  const value = parseJson(json);
-  if (!isRecord(value) || !isRecord(value.spec) || !isShape(value.spec.shape)) return undefined;
-  const spec = readSpec(JSON.stringify(value.spec), value.spec.shape);
-  const { nodes, unfinished } = value;
-  if (!spec || !areWords(nodes)) return undefined;
-  return unfinished === undefined || isUnfinished(unfinished) ? { spec, nodes, unfinished } : undefined;
-}
-
-const areWords = (value: unknown): value is string[] =>
-  Array.isArray(value) && value.every((word) => typeof word === 'string' && /^[\w.-]+$/.test(word));
-
-const isUnfinished = (value: unknown): value is UnfinishedChange =>
-  isRecord(value) &&
-  [value.fields, value.directives, value.leaving].every(areWords) &&
-  typeof value.restarting === 'boolean' &&
-  typeof value.rebalance === 'boolean' &&
-  (value.creator === undefined || typeof value.creator === 'string') &&
-  (value.request === undefined || (isRecord(value.request) && isRecord(value.request.fields))) &&
-  (value.image === undefined || (typeof value.image === 'string' && !imageProblem(value.image)));

@@ -1,9 +1,10 @@
-/** Keeps the records of domain/topologies/copies/stop-record.ts in the labels of empty volumes. Earlier releases ignore them. */
+/** Keeps the records of domain/topologies/copies/stop-record.ts in the labels of empty volumes. */
 
 import { createHash } from 'node:crypto';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { isRecord, parseJson } from '../../domain/model/util/json';
+import { parseJson } from '../../domain/model/util/json';
 import type { StopRecord } from '../../domain/topologies/copies/stop-record';
+import { isStopRecord } from '../../stored/stop-record';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
@@ -49,24 +50,4 @@ export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnap
       !rows.some(({ facts }) => facts.id === record.container)
     )
       await removeVolume(engine, volumeOf(record));
-}
-
-const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
-  Array.isArray(value) && value.every(isOne);
-
-const isPosition = (value: unknown): boolean =>
-  isRecord(value) && typeof value.replicationId === 'string' && typeof value.offset === 'number';
-
-/** Anyone can write labels. */
-function isStopRecord(value: unknown): value is StopRecord {
-  return (
-    isRecord(value) &&
-    value.kind === 'position' &&
-    typeof value.node === 'string' &&
-    [value.reaches, value.endsAt].every((list) => isListOf(list, isPosition)) &&
-    isListOf(value.links, (link) => isRecord(link) && isPosition(link.from) && isPosition(link.to)) &&
-    [value.parts, value.files ?? []].every((list) => isListOf(list, isRecord)) &&
-    typeof (value.keys ?? 0) === 'number' &&
-    (value.killedAt === undefined || isPosition(value.killedAt))
-  );
 }

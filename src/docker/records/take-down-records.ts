@@ -1,13 +1,13 @@
 /**
  * Keeps the records of domain/topologies/take-down in the labels of empty volumes, so that any later process can finish or undo what
- * this one began. Earlier releases ignore these volumes, but remove them with their topology.
+ * this one began.
  */
 
 import { createHash } from 'node:crypto';
-import { HELD } from '../../domain/model/observed/hold';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { isRecord, parseJson } from '../../domain/model/util/json';
+import { parseJson } from '../../domain/model/util/json';
 import type { TakeDownRecord } from '../../domain/topologies/take-down/records';
+import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
 import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
@@ -51,28 +51,4 @@ export async function readTakeDownRecords(
       (one) =>
         one.topology === topologyId || (one.kind === 'consent' && containers.includes(one.container ?? '')),
     );
-}
-
-const areStrings = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((one) => typeof one === 'string');
-
-/** Anyone can write labels, and the value of a hold is sent to a server. */
-function isTakeDownRecord(value: unknown): value is TakeDownRecord {
-  if (!isRecord(value) || !areStrings([value.topology, value.node])) return false;
-  if (value.kind === 'hold')
-    return (
-      areStrings([value.setting, value.value, value.masterName ?? '']) &&
-      Object.hasOwn(HELD, String(value.setting)) &&
-      /^(\d+|no)$/.test(String(value.value))
-    );
-  if (value.files !== undefined && !(Array.isArray(value.files) && value.files.every(isRecord))) return false;
-  if (value.kind === 'consent') return typeof value.startedAt === 'string';
-  const { position } = value;
-  return (
-    value.kind === 'stop' &&
-    isRecord(position) &&
-    areStrings([value.startedAt, position.replicationId]) &&
-    typeof position.offset === 'number' &&
-    [value.complete, value.lagging].every(areStrings)
-  );
 }

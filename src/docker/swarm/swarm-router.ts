@@ -188,7 +188,7 @@ export class Router {
     const wanted = Labels?.[LABEL.machine];
     const named = this.machines.find(({ name }) => name === wanted);
     if (named) return named;
-    // The label is from when a namesake had not joined yet, or from 1.7, which left one of them without its address.
+    // The label is from when a namesake had not joined yet, or names one of them without its address.
     const namesakes = this.machines.filter(({ name }) => hostNameIn(name) === wanted);
     if (wanted && namesakes.length === 0)
       throw new Error(`${wanted} does not respond, or has left the Swarm`);

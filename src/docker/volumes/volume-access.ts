@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { DATA_DIR } from '../../domain/model/config/node-paths';
+import type { NodeVolume } from '../../stored/node-volumes';
 import { createContainer } from '../containers/containers';
 import { removeNeverStarted } from '../containers/helper-container';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
-import type { NodeVolume } from './node-volumes';
 
 /**
  * Creates a container that never runs, through which the files in a node's volume can be read and written. If the

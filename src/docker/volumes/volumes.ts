@@ -1,9 +1,10 @@
 import type { Backup } from '../../domain/model/backup';
 import { throwIfCancelled } from '../../domain/model/failure';
 import { text } from '../../domain/model/text';
+import { readBackupLabel } from '../../stored/backup-record';
 import { type Engine, request } from '../engine';
 import { engineWords, ignoreNotFound } from '../engine-errors';
-import { LABEL, readBackupLabel } from '../labels';
+import { LABEL } from '../labels';
 
 export interface VolumeRow {
   readonly name: string;

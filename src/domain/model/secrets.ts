@@ -16,7 +16,7 @@ export interface Secrets {
 export interface Login {
   readonly user?: string;
   readonly password: string;
-  /** Set if the server may lack this user, and then lets everyone in: a sentinel that release 1.8 or earlier created. */
+  /** Set if the server may lack this user, and then lets everyone in: a sentinel that has not been closed yet. */
   readonly isOptional?: true;
 }
 

@@ -389,7 +389,7 @@ export interface TopologySnapshot {
   readonly shape: Shape;
   /** Id of the engine it lives on. */
   readonly engine: string;
-  /** Identifies the topology file it was created from; undefined if there was none, or if version 1.0.0 created it. */
+  /** Identifies the topology file it was created from; undefined if its labels name none. */
   readonly file?: string | undefined;
   readonly spec: Spec | undefined;
   /** Set while a change of its spec is being applied, and after that was interrupted. */

@@ -3,7 +3,7 @@ import { removeNeverStarted } from '../../docker/containers/helper-container';
 import type { Engine } from '../../docker/engine';
 import { exec } from '../../docker/exec/exec';
 import { copyFile, fileSize, readBeginning } from '../../docker/files/files';
-import { filesLabels, LABEL, recordLabels } from '../../docker/labels';
+import { LABEL } from '../../docker/labels';
 import { createVolume, listBackups, listBackupVolumes, removeVolume } from '../../docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../domain/model/backup';
 import { errorMessage, existing, Failure, throwIfCancelled } from '../../domain/model/failure';
@@ -24,6 +24,7 @@ import {
 import { intendedSpec } from '../../domain/topologies/export/current-spec';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
+import { filesLabels, recordLabels } from '../../stored/backup-record';
 import { explained, ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { Engine } from '../../docker/engine';
 import { uploadFile } from '../../docker/files/file-streams';
-import { filesLabels, LABEL } from '../../docker/labels';
+import { LABEL } from '../../docker/labels';
 import { beginWork } from '../../docker/leases/work-lease';
 import { createVolume } from '../../docker/volumes/volumes';
 import type { BackupShard } from '../../domain/model/backup';
@@ -20,6 +20,7 @@ import {
   shardPath,
 } from '../../domain/topologies/backup/backup';
 import type { NodeControl } from '../../monitor/roles';
+import { filesLabels } from '../../stored/backup-record';
 import { sum } from '../keys/keyspace';
 import { withVolume } from './backup-volume';
 import { checkBeginnings } from './check-beginning';

@@ -1,24 +1,21 @@
 import { attachContainer } from '../../docker/containers/helper-container';
 import type { Engine } from '../../docker/engine';
 import { readFile } from '../../docker/files/files';
-import type { NodeVolume } from '../../docker/volumes/node-volumes';
 import { COMPLETE_MARK, DATA_DIR } from '../../domain/model/config/node-paths';
 import { parseServerVersion, type ServerVersion } from '../../domain/model/images/server-version';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { snapshotField } from '../../domain/model/rdb/snapshot-fields';
 import { text } from '../../domain/model/text';
 import { readConfiguration } from '../../monitor/discovery/configuration';
+import type { NodeVolume } from '../../stored/node-volumes';
+import type { NodeFiles } from '../../stored/recover-labels';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { readSnapshotBeginning } from '../snapshots/decode-snapshot';
 
 /** A node without a container, as its volume shows it. */
-export interface LeftNode extends NodeVolume {
+export interface LeftNode extends NodeFiles {
   /** The id of a container that has its volume. */
   readonly access: string;
-  /** Its redis.conf or sentinel.conf; empty if there is none. Contains secrets. */
-  readonly configuration: string;
-  /** Its nodes.conf; empty if there is none. */
-  readonly clusterFile: string;
   readonly isMarked: boolean;
   /** The server that wrote its data; undefined if it has none. */
   readonly server: ServerVersion | undefined;

@@ -2,7 +2,6 @@ import { holderIn } from '../../docker/containers/container-row';
 import { listTopologyContainers, removeContainer } from '../../docker/containers/containers';
 import type { Engine } from '../../docker/engine';
 import { listLocalImages } from '../../docker/images/images';
-import { readNodeVolume } from '../../docker/volumes/node-volumes';
 import { openVolume } from '../../docker/volumes/volume-access';
 import { listTopologyVolumes, removeVolume } from '../../docker/volumes/volumes';
 import { Failure } from '../../domain/model/failure';
@@ -12,15 +11,17 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { sharesNetwork } from '../../domain/model/spec';
 import { text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
+import { nodeSpecs } from '../../domain/topologies/create/plan-topology';
 import { wasConnected } from '../../monitor/completion-marks';
 import type { NodeControl, Provisioner, TopologyReader } from '../../monitor/roles';
+import { readNodeVolume } from '../../stored/node-volumes';
+import { recoverLabels, specFromFiles } from '../../stored/recover-labels';
 import { markComplete } from '../create/create-topology';
 import { fetchImage } from '../images/inspect-image';
 import { imageFor, imageForData, knownImages } from './choose-image';
 import { coverAddresses } from './cover-addresses';
 import { createAgain } from './create-again';
 import { type LeftNode, readLeftNode, setSyncSnapshotAside } from './left-nodes';
-import { recoverLabels, specFromFiles } from './recover-labels';
 import {
   createNodes,
   inOwnAddresses,
@@ -63,6 +64,7 @@ export async function rebuildTopology(
       spec,
       left,
       rows.flatMap((row) => row.labels ?? []),
+      nodeSpecs,
     );
     const nodes = [];
     for (const [i, node] of left.entries()) {
@@ -89,7 +91,7 @@ export async function rebuildTopology(
   await coverAddresses(monitor, topology.id, operation);
 }
 
-/** Versions before 1.3.0 created a second topology of the same name when the containers of the first were gone. */
+/** A second topology of the same name may have been created while the containers of the first were gone. */
 function assertOwnName({ store }: TopologyReader, { id, name }: TopologySnapshot): void {
   const other = store.topologies.find(
     (one) => one.origin === 'created' && one.name === name && one.id !== id && one.nodes.length > 0,

@@ -9,14 +9,11 @@ import { addressOf, OWN_CLIENT_NAME, parseClientList } from '../../domain/model/
 import { SENTINEL_ADMIN } from '../../domain/model/secrets';
 import type { ContainerNode } from '../../domain/model/snapshot';
 import { hasContainer } from '../../domain/model/topology';
-import {
-  admitsEveryone,
-  sentinelPasswordLines,
-  sentinelsKnowUsers,
-} from '../../domain/topologies/create/acl';
+import { sentinelPasswordLines, sentinelsKnowUsers } from '../../domain/topologies/create/acl';
 import type { NodeControl } from '../../monitor/roles';
 import type { NodeConnection } from '../../redis/connection';
 import { ServerError } from '../../redis/reply';
+import { admitsEveryone } from '../../stored/node-files';
 import { serverVersionOf } from '../images/inspect-image';
 import { runningImage } from '../images/running-image';
 import { isServerTrouble } from '../nodes/node-handle';
@@ -24,8 +21,8 @@ import { settleAll } from '../nodes/wait';
 import { asBytes } from './node-config';
 
 /**
- * Gives the sentinels of a topology with one password the users that they lack if release 1.8 or an earlier one created
- * them. A closed sentinel gives no vote to one that does not log in, so all are closed together, and none is restarted.
+ * Gives the sentinels of a topology with one password the users that they lack if they still admit everyone.
+ * A closed sentinel gives no vote to one that does not log in, so all are closed together, and none is restarted.
  * One that is paused or fails stays open until the next call. Its failure is logged, so that it keeps no node from starting.
  */
 export async function closeSentinels(monitor: NodeControl, topologyId: string): Promise<void> {

@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { putFiles, readFile } from '../../../src/docker/files/files';
-import type { NodeVolume } from '../../../src/docker/volumes/node-volumes';
 import { NEVER } from '../../../src/domain/model/operation-context';
 import { EMPTY_SNAPSHOT } from '../../../src/domain/model/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
@@ -13,6 +12,7 @@ import { planStarts } from '../../../src/operations/newest-copy/plan-starts';
 import { readLeftNode } from '../../../src/operations/rebuild/left-nodes';
 import { decodeBeginning } from '../../../src/operations/snapshots/decode-snapshot';
 import { discardSyncSnapshots } from '../../../src/operations/snapshots/sync-snapshot';
+import type { NodeVolume } from '../../../src/stored/node-volumes';
 import { docker } from '../../fixtures/docker-command';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';

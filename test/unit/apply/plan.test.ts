@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { parseRecord } from '../../../src/docker/records/applied-records';
 import type { SlotRange } from '../../../src/domain/model/slot-ranges';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../../src/domain/model/spec';
@@ -16,6 +15,7 @@ import { differencesFrom, goalOf } from '../../../src/domain/topologies/apply/di
 import { planApply, reachableGoal } from '../../../src/domain/topologies/apply/plan-apply';
 import { wantedSpec } from '../../../src/domain/topologies/apply/wanted-spec';
 import type { TopologyFields } from '../../../src/domain/topologies/topology-file/topology-fields';
+import { readAppliedRecord } from '../../../src/stored/applied-record';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const MB = 2 ** 20;
@@ -139,14 +139,14 @@ test('a recorded spec outlasts a later conversion to Sentinel', () => {
 
 test('an invalid record is ignored', () => {
   const record = { spec: spec('cluster'), nodes: ['n0'] };
-  expect(parseRecord(JSON.stringify(record))).toEqual(record);
+  expect(readAppliedRecord(JSON.stringify(record))).toEqual(record);
   for (const flaw of [
     { nodes: 1 },
     { unfinished: {} },
     { spec: spec('cluster', { extraConfig: ['dir /'] }) },
   ])
-    expect(parseRecord(JSON.stringify({ ...record, ...flaw }))).toBeUndefined();
-  expect(parseRecord('{')).toBeUndefined();
+    expect(readAppliedRecord(JSON.stringify({ ...record, ...flaw }))).toBeUndefined();
+  expect(readAppliedRecord('{')).toBeUndefined();
 });
 
 test('an old master that has just returned counts as a replica', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { filesLabels, LABEL, readBackupLabel, recordLabels } from '../../../src/docker/labels';
+import { LABEL } from '../../../src/docker/labels';
 import type { Backup } from '../../../src/domain/model/backup';
 import { keySlot, keySlotOfBytes } from '../../../src/domain/model/slots/key-slot';
 import { defaultSpec } from '../../../src/domain/model/spec';
@@ -11,6 +11,7 @@ import {
   totalBytes,
   totalKeys,
 } from '../../../src/domain/topologies/backup/backup';
+import { filesLabels, readBackupLabel, recordLabels } from '../../../src/stored/backup-record';
 
 const saved: Backup = {
   id: '01234567-89ab-cdef-0123-456789abcdef',

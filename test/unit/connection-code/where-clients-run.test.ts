@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { readSpec } from '../../../src/docker/labels';
 import { topologyCapabilities } from '../../../src/domain/model/capabilities';
 import { parseServerVersion } from '../../../src/domain/model/images/server-version';
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/domain/model/spec';
@@ -7,6 +6,7 @@ import { render } from '../../../src/domain/model/text';
 import { redisConf } from '../../../src/domain/topologies/create/server-config';
 import { summary } from '../../../src/domain/topologies/create/spec-summary';
 import { announceCommands } from '../../../src/operations/nodes/announce-endpoints';
+import { readSpec } from '../../../src/stored/spec';
 import { optionRows } from '../../../src/ui/wizard/options';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 

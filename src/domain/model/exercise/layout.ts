@@ -17,7 +17,7 @@ export interface NodeLayout {
   /** The name or address of the node that it replicates or monitors; empty if there is none. */
   readonly master: string;
   readonly slots: string;
-  /** Undefined if it did not respond, and in what releases up to 1.7 have stored. */
+  /** Undefined if it did not respond, or if it was not recorded. */
   readonly version?: string | undefined;
 }
 

@@ -136,7 +136,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly node: string | undefined;
   readonly ending: Ending | undefined;
   readonly refusals: readonly Refusal[];
-  /** Writes that a replaced master acknowledged and then dropped. Undefined if unknown, as in reports of older versions. */
+  /** Writes that a replaced master acknowledged and then dropped. Undefined if unknown. */
   readonly lostWrites?: number | undefined;
   /** Further dropped writes that may be those of other programs, or whose acknowledgment it may not have received. */
   readonly possiblyLostWrites?: number | undefined;
@@ -167,7 +167,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly withoutKeys?: boolean | undefined;
   readonly waited?: readonly WaitedWork[] | undefined;
   readonly behavior?: ClientBehavior | undefined;
-  /** What reports of version 1.4 have instead of `waited`, if a subscription hung: whether its commands did too. */
+  /** Only in stored reports without `waited`, if a subscription hung: whether its commands did too. */
   readonly stuckSubscriptions?: 'only' | 'also' | undefined;
   /** An error that a node still returned in the end, to this program or to another one. */
   readonly suspectedError?: string | undefined;

@@ -20,7 +20,7 @@ export interface UnfinishedChange {
   readonly leaving: readonly string[];
   /** Whether slots remain to be distributed. */
   readonly rebalance: boolean;
-  /** The lease of the work on it. Versions up to 1.8 name none. */
+  /** The lease of the work on it, if the record names one. */
   readonly creator?: string | undefined;
   /** What a repair applies again. Undefined after a failure or a cancellation, where the user decides how to go on. */
   readonly request?: ApplyRequest | undefined;

@@ -1,3 +1,4 @@
+import { impliedByOlderFile } from '../../../stored/topology-file';
 import { Failure } from '../../model/failure';
 import type { ApplyRequest } from '../../model/observed/unfinished-change';
 import { majorityOf } from '../../model/sizes';
@@ -46,10 +47,7 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
   if ((given.auth ?? kept.auth) !== 'users') delete kept.appRights;
   if (omitted === 'keep' && shape === 'sentinel' && typeof given.sentinels === 'number')
     kept.quorum = quorumFor(current, given.sentinels);
-  // Up to 1.7, a file without a quorum meant 2 for any number of sentinels.
-  const hasOldDefault =
-    current.shape === 'sentinel' && current.quorum === 2 && current.sentinels === given.sentinels;
-  if (omitted === 'default' && shape === 'sentinel' && hasOldDefault) kept.quorum = 2;
+  if (omitted === 'default' && shape === 'sentinel') Object.assign(kept, impliedByOlderFile(current, given));
   const fixed = pick((field) => NEVER_COMPARED.includes(field));
   const { seed: _loaded, ...changes } = given;
   // A misspelled field has to be refused even if its value is null.

@@ -18,7 +18,7 @@ export interface FilePart {
 export interface StopMark {
   /** When its container had been started. */
   readonly startedAt: string;
-  /** What it would load. Undefined if that is unknown, as in the records of 1.7.0. */
+  /** What it would load. Undefined if that is unknown. */
   readonly files?: readonly FilePart[] | undefined;
 }
 
@@ -29,7 +29,7 @@ export interface StopRecord extends Bounds, StopMark {
   readonly wasMaster: boolean;
   /** It had no keys, which may have been deleted. Its snapshot looks like that of a server that never had any. */
   readonly wasEmptied: boolean;
-  /** How many it had in memory. Not recorded by 1.7.0. */
+  /** How many it had in memory, if that is known. */
   readonly keys?: number | undefined;
   readonly links: readonly Implication[];
   /** The append-only file that the bounds describe. Empty if there is none. */

@@ -43,11 +43,7 @@ const NOBODY = 'user default off resetpass resetkeys resetchannels -@all';
  * Nobody can log in as this user either. But before Redis 8.6 and Valkey 9.1, a server that loads its append-only file
  * silently skips every transaction and script in it that the default user may not run (redis/redis#14545).
  */
-const LOADER = 'user default off resetpass ~* &* +@all';
-
-/** Corrects the default user in the configuration of a data node that release 1.4 or an earlier one has created. */
-export const withLoaderRights = (conf: string): string =>
-  conf.replace(/^user default off (?:[a-z-]+ )*-@all$/m, LOADER);
+export const LOADER = 'user default off resetpass ~* &* +@all';
 
 /** Whether the rules of a default user may keep a server from loading all of its append-only file. */
 export const restrictsLoading = (rules: readonly string[]): boolean =>
@@ -109,10 +105,6 @@ export function sentinelPasswordLines(
 
 /** Older sentinels exit on those lines. They can only refuse a client everything, or nothing. */
 export const sentinelsKnowUsers = (server: ServerVersion): boolean => atLeast(server, 6, 2);
-
-/** Whether the rules of a sentinel's default user let everyone change it, as up to release 1.8. */
-export const admitsEveryone = (rules: readonly string[]): boolean =>
-  ['on', 'nopass', '+@all'].every((rule) => rules.includes(rule));
 
 /** What a client may do on a sentinel without the password. Redis 6.2 checks even AUTH and HELLO against these rules. */
 const guestRules = (server: ServerVersion): string[] => [

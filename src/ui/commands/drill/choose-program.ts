@@ -4,6 +4,7 @@ import type { OldConnections } from '../../../domain/clients/programs/old-connec
 import { Failure } from '../../../domain/model/failure';
 import { text } from '../../../domain/model/text';
 import { isRecord, parseJson } from '../../../domain/model/util/json';
+import { readDrilledPrograms } from '../../../stored/workspace';
 import { t } from '../../localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../../remote-window';
 import { askInTurn, type Choice, forbid, type Step } from '../../wizard/prompt';
@@ -32,9 +33,9 @@ const MAX_PROGRAMS = 5;
 /** As many as the activity keeps. */
 const MAX_DRILLS = 20;
 
-/** The most recent first. Releases up to 1.5 also stored programs that never got as far as a drill. */
+/** The most recent first. */
 export const rememberedPrograms = (state: Memento): readonly RememberedProgram[] =>
-  (state.get<readonly RememberedProgram[]>(PROGRAMS) ?? []).filter(({ drills }) => drills.length > 0);
+  readDrilledPrograms(state.get<readonly RememberedProgram[]>(PROGRAMS));
 
 const isSame = (a: ChosenProgram, b: ChosenProgram): boolean =>
   a.line === b.line && a.folder === b.folder && a.url === b.url;

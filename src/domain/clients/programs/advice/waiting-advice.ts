@@ -16,7 +16,7 @@ const SHORT_WAIT_MS = 1000;
 
 const SUBSCRIPTION = /^[PS]?SUBSCRIBE\b/;
 
-/** Reports before version 1.5 do not say what waited. */
+/** For a report that does not say what waited. */
 function guessedKinds({ work = [], stuckSubscriptions }: ProgramImpact): WorkKind[] {
   if (stuckSubscriptions)
     return stuckSubscriptions === 'only' ? ['subscription'] : ['command', 'subscription'];

@@ -1,10 +1,11 @@
 /** A node's volume outlives its container, so it carries what is needed to create that container again. */
 
 import { isIP } from 'node:net';
-import { isRecord, parseJson } from '../../domain/model/util/json';
-import type { ContainerSettings } from '../containers/containers';
-import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from '../labels';
-import type { VolumeRow } from './volumes';
+import type { ContainerSettings } from '../docker/containers/containers';
+import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from '../docker/labels';
+import type { VolumeRow } from '../docker/volumes/volumes';
+import type { MissingNode } from '../domain/model/snapshot';
+import { isRecord, parseJson } from '../domain/model/util/json';
 
 /** The labels for a node's volume. @param ofContainer those of its container */
 export const writeVolumeLabels = (
@@ -62,4 +63,19 @@ function readSettings(json = ''): ContainerSettings | undefined {
   if (typeof memoryMb !== 'number' || typeof pidsLimit !== 'number') return undefined;
   if (typeof publishOn !== 'string' || isIP(publishOn) === 0) return undefined;
   return { memoryMb, pidsLimit, publishOn, encryptNetwork: encryptNetwork === true };
+}
+
+/** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
+export function missingNode(from: NodeVolume, place: number): MissingNode {
+  const { topology, node, container, volume, machine, isSentinel, labels } = from;
+  return {
+    id: `${topology}/${node}`,
+    name: node,
+    intended: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
+    shard: labels?.shard,
+    index: labels?.index ?? place,
+    port: from.port ?? 0,
+    remains: { containerName: container, volumeName: volume, machine },
+    answer: { kind: 'pending' },
+  };
 }

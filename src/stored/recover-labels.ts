@@ -1,25 +1,34 @@
 /** Before version 1.3.0, only containers said what a node is. Without them, that is read from the nodes' files. */
 
-import type { NodeLabels, TopologyLabels } from '../../docker/labels';
-import { passwordIn } from '../../domain/model/config/directives';
-import { specNow } from '../../domain/model/sizes';
-import type { IntendedRole } from '../../domain/model/snapshot';
-import { defaultSpec, type Spec } from '../../domain/model/spec';
-import { nodeSpecs } from '../../domain/topologies/create/plan-topology';
-import { directivesIn, readConfiguration } from '../../monitor/discovery/configuration';
-import type { LeftNode } from './left-nodes';
+import type { NodeLabels, TopologyLabels } from '../docker/labels';
+import { passwordIn } from '../domain/model/config/directives';
+import { specNow } from '../domain/model/sizes';
+import type { IntendedRole } from '../domain/model/snapshot';
+import { defaultSpec, type Spec } from '../domain/model/spec';
+import { directivesIn, readConfiguration } from '../monitor/discovery/configuration';
+import type { NodeVolume } from './node-volumes';
 
-const ownLine = ({ clusterFile }: LeftNode): string[] =>
+/** A node's volume, with the files that say what the node is. */
+export interface NodeFiles extends NodeVolume {
+  /** Its redis.conf or sentinel.conf; empty if there is none. Contains secrets. */
+  readonly configuration: string;
+  /** Its nodes.conf; empty if there is none. */
+  readonly clusterFile: string;
+}
+
+type PlannedNode = Pick<NodeLabels, 'role' | 'index' | 'shard'> & { readonly name: string };
+
+const ownLine = ({ clusterFile }: NodeFiles): string[] =>
   (/^.* \S*\bmyself\b.*$/m.exec(clusterFile)?.[0] ?? '').split(' ');
 
-function roleOf(node: LeftNode): IntendedRole {
+function roleOf(node: NodeFiles): IntendedRole {
   if (node.isSentinel) return 'sentinel';
   const [, , flags = ''] = ownLine(node);
   return flags.includes('slave') || readConfiguration(node.configuration).follows ? 'replica' : 'master';
 }
 
 /** The values of the last line that begins with these words; `*` stands for any word. */
-const valuesOf = (node: LeftNode | undefined, ...words: string[]): string[] =>
+const valuesOf = (node: NodeFiles | undefined, ...words: string[]): string[] =>
   directivesIn(node?.configuration ?? '')
     .findLast((line) => words.every((word, i) => word === '*' || line[i] === word))
     ?.slice(words.length) ?? [];
@@ -30,7 +39,7 @@ const MEGABYTES: Readonly<Record<string, number>> = { '': 2 ** -20, kb: 2 ** -10
  * The spec that fits the files of all nodes, which are sorted by port. It has no extra configuration lines: they are
  * still in effect, but cannot be told from what the servers have added.
  */
-export function specFromFiles(name: string, image: string, nodes: readonly LeftNode[]): Spec {
+export function specFromFiles(name: string, image: string, nodes: readonly NodeFiles[]): Spec {
   const data = nodes.find(({ isSentinel }) => !isSentinel);
   const sentinel = nodes.find(({ isSentinel }) => isSentinel);
   const { clusterFile, persistence = 'aof', tls } = readConfiguration(data?.configuration ?? '');
@@ -51,7 +60,7 @@ export function specFromFiles(name: string, image: string, nodes: readonly LeftN
 }
 
 /** Servers leave settings that have their default values out of their files. */
-function withShapeSettings(spec: Spec, data: LeftNode | undefined, sentinel: LeftNode | undefined): Spec {
+function withShapeSettings(spec: Spec, data: NodeFiles | undefined, sentinel: NodeFiles | undefined): Spec {
   if (spec.shape === 'replication') return spec;
   if (spec.shape === 'cluster') {
     return {
@@ -78,12 +87,14 @@ function withShapeSettings(spec: Spec, data: LeftNode | undefined, sentinel: Lef
 /**
  * The labels for the containers of nodes that have none, in the same order.
  * @param others the labels of the containers that are left
+ * @param nodeSpecs the nodes with which a topology is created
  */
 export function recoverLabels(
   topology: TopologyLabels,
   spec: Spec,
-  nodes: readonly LeftNode[],
+  nodes: readonly NodeFiles[],
   others: readonly NodeLabels[],
+  nodeSpecs: (spec: Spec) => readonly PlannedNode[],
 ): NodeLabels[] {
   const known = [...others, ...nodes.flatMap(({ labels }) => labels ?? [])];
   const shardIds = [...new Set(nodes.filter(({ isSentinel }) => !isSentinel).map(shardIdOf))];
@@ -110,12 +121,12 @@ export function recoverLabels(
 }
 
 /** The cluster node id of a node's master, or its own if it is one. */
-function shardIdOf(node: LeftNode): string {
+function shardIdOf(node: NodeFiles): string {
   const [id = '', , , master = '-'] = ownLine(node);
   return master === '-' ? id : master;
 }
 
-function shardOfMaster(node: LeftNode, known: readonly NodeLabels[]): number | undefined {
+function shardOfMaster(node: NodeFiles, known: readonly NodeLabels[]): number | undefined {
   const line = node.clusterFile.split('\n').find((one) => one.startsWith(shardIdOf(node)));
   return known.find(({ port }) => line?.includes(`@${port + 10_000}`))?.shard;
 }

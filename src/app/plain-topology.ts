@@ -10,7 +10,7 @@ import { render, type Text, type Translate } from '../domain/model/text';
 import { hostOf, lagBytes, masterOf, observedRole, ownSlots } from '../domain/model/topology';
 import type { FailoverOutcome } from '../domain/topologies/failover/failover-plan';
 import { plainNextStart } from './compose/plain-next-start';
-import type { Resharded } from './proposals/reshard';
+import type { Resharded } from './migration/migration';
 import type { RepairResult } from './repair/repair';
 
 // What other programs get, through the extension's API and the command line's JSON: stable when our own types change.

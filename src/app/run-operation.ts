@@ -129,7 +129,7 @@ export async function runOperation<O extends OperationContext, T>(
   };
   if (!exclusive) return unlocked(operation);
   const lock = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
-    locks.hold(
+    locks.whileLocked(
       monitor,
       topology,
       doing,

@@ -25,7 +25,7 @@ async function writeSeed(testbed: Testbed, folder: string): Promise<void> {
       'yes',
     );
     const backup = await createBackup(fixture.monitor, source.id, source.name, work());
-    await exportBackup(await fixture.engine(), backup, folder, work());
+    await exportBackup(fixture.monitor, backup, folder, work());
   } finally {
     await fixture.dispose();
   }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../src/app/application';
-import { createBackup, restoreBackup } from '../../src/app/backup/backup';
-import { planPossibleDrill, runDrill } from '../../src/app/drill/drill';
+import { backUpTopology, restoreTopology } from '../../src/app/backup/backup';
+import { runDrill } from '../../src/app/drill/drill';
 import { failOver, failoverOutcome, promoteReplica } from '../../src/app/failover/failover';
 import { actOnNodes, type NodeActionName } from '../../src/app/lifecycle/node-actions';
-import { moveSlots } from '../../src/app/migration/migration';
+import { migrateSlots } from '../../src/app/migration/migration';
 import { growTopology, shrinkTopology } from '../../src/app/scaling/scaling';
 import { listBackups } from '../../src/docker/volumes/volumes';
 import { possibleFaults } from '../../src/domain/clients/drill/plan-drill';
@@ -18,6 +18,7 @@ import { promotions } from '../../src/domain/topologies/failover/plan-failover';
 import { type MigrationRequest, planMoves } from '../../src/domain/topologies/migration/plan-migration';
 import type { AdditionRequest } from '../../src/domain/topologies/scaling/plan-addition';
 import { planRemoval } from '../../src/domain/topologies/scaling/plan-removal';
+import { planPossibleDrill } from '../../src/operations/drill/run-drill';
 import { lossByRestarting, lossByStopping } from '../../src/operations/newest-copy/before-stop';
 import { prepareAddition } from '../../src/operations/scaling/add-nodes';
 import { pickOne } from '../lab/random';
@@ -129,14 +130,14 @@ export const OPERATIONS: Readonly<
 
   async backup(window, topology) {
     const name = `${topology.name} ${Math.floor(window.random() * 1e9)}`;
-    return render(await createBackup(window.app, topology, name, window.operation));
+    return render(await backUpTopology(window.app, topology, name, window.operation));
   },
 
   async restore(window, topology) {
     const { saved } = await listBackups(await window.app.monitor.connect());
     const backup = saved.find((one) => one.topology.id === topology.id);
     if (!backup) return 'nothing was saved';
-    return render(await restoreBackup(window.app, backup, topology, window.operation));
+    return render(await restoreTopology(window.app, backup, topology, window.operation));
   },
 
   async drill(window, topology) {
@@ -205,6 +206,6 @@ async function move(window: Window, topology: TopologySnapshot, request: Migrati
   const plan = planMoves(topology, request);
   if (plan.kind !== 'move') throw new Failure(plan.why);
   const method = window.random() < 0.5 ? 'keyByKey' : undefined;
-  const moved = await moveSlots(window.app, topology, plan.moves, method, window.operation);
+  const moved = await migrateSlots(window.app, topology, plan.moves, method, window.operation);
   return `${moved.slotsMoved} slots, ${moved.keysMoved} keys, ${moved.method}, ${moved.outcome}`;
 }

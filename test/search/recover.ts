@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../src/app/application';
-import { undoInterruptedDrill } from '../../src/app/drill/drill';
+import { undoInterruptedDrill } from '../../src/app/drill/interrupted-drills';
 import { actOnNodes } from '../../src/app/lifecycle/node-actions';
 import { planRepair } from '../../src/app/repair/plan-repairs';
 import { discardAddition, resumeAddition } from '../../src/app/scaling/scaling';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deleteBackups } from '../../src/app/backup/backup';
-import { removeTopology } from '../../src/app/create/create';
+import { tearDownTopology } from '../../src/app/create/create';
 import { LABEL } from '../../src/docker/labels';
 import { listBackups } from '../../src/docker/volumes/volumes';
 import { errorMessage } from '../../src/domain/model/failure';
@@ -129,7 +129,7 @@ class Round implements RoundResult {
       clearInterval(watch);
     }
     this.#say('remove the topology');
-    await removeTopology(this.#app, this.#topology, work());
+    await tearDownTopology(this.#app, this.#topology, work());
     const left = await this.#fixture.leftovers(this.#id);
     if (left.length > 0) this.wrong(`left after its removal: ${left.join(', ')}`);
     this.#say('removed');

@@ -8,26 +8,19 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
 import type { EngineMonitor } from '../../monitor/engine-monitor';
-import { createBackup as create, deleteBackup } from '../../operations/backup/create-backup';
+import { createBackup, deleteBackup } from '../../operations/backup/create-backup';
 import { keyHolders } from '../../operations/backup/data-masters';
-import { appendOnlyBeside, findData, namesOf } from '../../operations/backup/data-sources';
-import { exportBackup as exportFiles } from '../../operations/backup/export-backup';
-import { importData as importFiles } from '../../operations/backup/import-data';
+import { findData, namesOf } from '../../operations/backup/data-sources';
+import { importData } from '../../operations/backup/import-data';
 import { loadSeed } from '../../operations/backup/load-seed';
-import {
-  restoreAnew as makeAnew,
-  type Restored,
-  restoreBackup as restore,
-} from '../../operations/backup/restore-backup';
+import { type Restored, restoreAnew, restoreBackup } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
 import { settlePorts } from '../create/published-ports';
 import { loadedTopology } from '../loaded-topology';
 import { runOperation } from '../run-operation';
 
-export { appendOnlyBeside, findData };
-
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
-export async function createBackup(
+export async function backUpTopology(
   app: Application,
   topology: TopologySnapshot,
   name: string,
@@ -40,7 +33,7 @@ export async function createBackup(
   const doing = text('Backing up the data of {0}', topology.name);
   const shown = { doing, effects: {}, leavesNothing: true };
   const made = await runOperation(app, topology, shown, operation, async (own) =>
-    create(app.monitor, topology.id, name, own, await keyHolders(app.monitor, topology.id)),
+    createBackup(app.monitor, topology.id, name, own, await keyHolders(app.monitor, topology.id)),
   );
   const keys = formatCount(totalKeys(made));
   const bytes = formatBytes(totalBytes(made));
@@ -50,7 +43,7 @@ export async function createBackup(
 }
 
 /** Replaces a topology's data with a backup. @returns what was restored, in a sentence. @throws Failure, Cancelled */
-export async function restoreBackup(
+export async function restoreTopology(
   app: Application,
   backup: Backup,
   topology: TopologySnapshot,
@@ -70,21 +63,21 @@ const restoreInto = (
     topology,
     { doing: text('Restoring data into {0}', topology.name), effects: loading(topology) },
     operation,
-    (own) => restore(app.monitor, backup, topology.id, own),
+    (own) => restoreBackup(app.monitor, backup, topology.id, own),
   );
 
 /**
  * Restores a backup into a new topology like the one it was taken from. @throws Failure, Cancelled; nothing is left
  * behind
  */
-export async function restoreAnew(
+export async function restoreAsNewTopology(
   app: Application,
   backup: Backup,
   name: string,
   operation: OperationContext,
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
-  const { id, restored } = await makeAnew(monitor, backup, name, operation, (made) => {
+  const { id, restored } = await restoreAnew(monitor, backup, name, operation, (made) => {
     const topology = existing(monitor.store.get(made));
     return restoreInto(app, backup, topology, operation);
   });
@@ -121,7 +114,7 @@ function report({ timeline }: Application, id: string, summary: Text, { remarks 
  * @returns what was imported, in a sentence
  * @throws Failure, Cancelled
  */
-export async function importData(
+export async function importIntoTopology(
   app: Application,
   paths: readonly string[],
   topology: TopologySnapshot,
@@ -137,7 +130,7 @@ export async function importData(
     operation,
     async (own) =>
       (isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||
-      importFiles(app.monitor, data, topology.id, own),
+      importData(app.monitor, data, topology.id, own),
   );
   const names = namesOf(data.sources);
   const keys = formatCount(imported.keys);
@@ -146,20 +139,6 @@ export async function importData(
       ? text('Imported {0}: {1} keys', names, keys)
       : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(imported.expired));
   return report(app, topology.id, what, imported);
-}
-
-/** Writes a backup into a folder on this machine, as one RDB file for each shard. @throws Failure, Cancelled */
-export async function exportBackup(
-  monitor: EngineMonitor,
-  backup: Backup,
-  folder: string,
-  operation: OperationContext,
-): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
-  const files = await exportFiles(await monitor.connect(), backup, folder, operation);
-  return {
-    files,
-    what: text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup))),
-  };
 }
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */

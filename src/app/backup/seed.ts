@@ -51,14 +51,14 @@ export async function withImageForSeed(spec: Spec, seed: Seed | undefined): Prom
  */
 export async function prepareSeed(app: Application, seed: Seed | undefined): Promise<LoadData | undefined> {
   if (!seed) return undefined;
-  const { findData, importData } = await import('../on-demand');
+  const { findData, importIntoTopology } = await import('../on-demand');
   await findData(seed.paths);
   let isExpendable = true;
   return async (id, operation) => {
     await app.monitor.relist();
     const topology = await queryTopology(app, id);
     try {
-      const summary = await importData(
+      const summary = await importIntoTopology(
         app,
         seed.paths,
         topology,

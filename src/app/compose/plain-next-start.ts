@@ -38,7 +38,7 @@ export function plainNextStart(next: NextStart, translate?: Translate) {
   };
 }
 
-export const plainPatch = ({ files, diff, review }: Patch) => ({
+const plainPatch = ({ files, diff, review }: Patch) => ({
   files: files.map(({ path }) => path),
   diff,
   checkedByCompose: review?.isConfirmed === true,

@@ -49,7 +49,7 @@ async function unchangedBytes({ path, before }: Pick<PatchedFile, 'path' | 'befo
   return bytes;
 }
 
-export const changedMeanwhile = (path: string): Failure =>
+const changedMeanwhile = (path: string): Failure =>
   new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {
     next: text('Use {0} again to see the current plan.', userAction('repair')),
   });

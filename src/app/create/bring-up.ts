@@ -18,7 +18,7 @@ import { settlePorts, waitForPorts } from './published-ports';
 import { assertFreePorts, type PortNeeds } from './wanted-ports';
 
 /** How long restarted servers may take to load their data and connect to each other, ms. */
-export const READY_MS = 60_000;
+const READY_MS = 60_000;
 
 /**
  * Waits until a topology passes verification, and its published ports answer.

@@ -13,15 +13,13 @@ import {
   summaryParts,
 } from '../../domain/topologies/create/spec-summary';
 import { choosePorts } from '../../operations/create/choose-ports';
-import { createTopology as create, type LoadData } from '../../operations/create/create-topology';
-import { generatePassword, secretsFor } from '../../operations/create/new-secrets';
-import { PartlyRemoved, removeTopology as remove } from '../../operations/removal/remove-topology';
+import { createTopology, type LoadData } from '../../operations/create/create-topology';
+import { secretsFor } from '../../operations/create/new-secrets';
+import { PartlyRemoved, removeTopology } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import type { Seed } from '../backup/seed';
 import { runOperation } from '../run-operation';
 import { settlePorts } from './published-ports';
-
-export { generatePassword, secretsFor };
 
 /**
  * The same spec with its first ports moved up until all its ports are free. @throws Failure if there is no such range
@@ -48,7 +46,7 @@ export const holderOfPorts = async (
  * @returns the topology's id
  * @throws Failure, Cancelled; nothing is left behind in either case
  */
-export async function createTopology(
+export async function setUpTopology(
   app: Application,
   spec: Spec,
   password: string | undefined,
@@ -58,7 +56,10 @@ export async function createTopology(
 ): Promise<string> {
   const { monitor, timeline } = app;
   const began = monitor.now();
-  const { id } = await create(monitor, spec, secretsFor(spec, password), operation, { machines, ...origin });
+  const { id } = await createTopology(monitor, spec, secretsFor(spec, password), operation, {
+    machines,
+    ...origin,
+  });
   await settlePorts(app, id, operation);
   timeline.note(id, {
     severity: 'good',
@@ -112,7 +113,7 @@ export function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text
  * @param isRunOver whether it belonged to a run, whose successor is faster with what is known about the image
  * @throws PartlyRemoved if a machine does not respond: the rest is removed when it does; Failure
  */
-export async function removeTopology(
+export async function tearDownTopology(
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
@@ -124,7 +125,7 @@ export async function removeTopology(
     const shown = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
     const onRemark = (what: Text): void => void remarks.push(what);
     await runOperation(app, topology, shown, { ...operation, onRemark }, (own) =>
-      remove(app.monitor, topology.id, own),
+      removeTopology(app.monitor, topology.id, own),
     );
   } catch (error) {
     for (const what of remarks) (operation.onRemark ?? app.notify)(what);
@@ -142,7 +143,7 @@ function removeRestLater(app: Application, topology: TopologySnapshot): void {
     unsubscribe();
     // Somebody else was faster, or another engine is used now.
     if (!rest) return;
-    removeTopology(app, topology, { signal: NEVER, step() {} }).catch((error: unknown) =>
+    tearDownTopology(app, topology, { signal: NEVER, step() {} }).catch((error: unknown) =>
       log.warn(`removing the rest of ${topology.name}: ${errorMessage(error)}`),
     );
   });

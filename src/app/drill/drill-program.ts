@@ -7,13 +7,12 @@ import type { OperationContext } from '../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
+import type { DrilledEndpoint } from '../../operations/drill/endpoint-programs';
 import type { DrillWork } from '../../operations/drill/run-drill';
 import type { DrilledPrograms } from '../../operations/drill/watch-programs';
 import type { Application } from '../application';
 import type { BackgroundProgram } from '../programs/child-program';
 import type { ForwardedNodes } from '../programs/forward-nodes';
-import type { DrilledEndpoint } from '../programs/master-endpoint';
-import { proposeDrill } from '../proposals/drill';
 import {
   awaitProgram,
   connectionsBefore,
@@ -22,6 +21,7 @@ import {
   type StartingProgram,
 } from './await-program';
 import type { FinishRun } from './drill';
+import { proposeDrill } from './drill';
 import { faultNamed } from './fault-names';
 import { type ConnectionHelp, withConnectionHint } from './first-connection';
 import { PlainClientWatch } from './plain-client';

@@ -1,22 +1,26 @@
 import { baselineFor } from '../../domain/clients/drill/compare-drills';
+import { drillQuestion, drillWarnings } from '../../domain/clients/drill/drill-question';
 import { drillOutcome, isAboutPrograms, longestWait } from '../../domain/clients/drill/drill-result';
 import type { DrillPlan } from '../../domain/clients/drill/plan-drill';
 import { programsGrade } from '../../domain/clients/drill/program-figures';
+import { checkedFaultMs } from '../../domain/clients/faults/fault-duration';
 import { eventsSince, MAX_ENTRIES } from '../../domain/diagnosis/timeline/timeline';
+import { assertPossible } from '../../domain/model/conditions';
 import type { DrillReport, ProgramRun } from '../../domain/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { type DrillWork, drill } from '../../operations/drill/run-drill';
+import { type DrillWork, drill, planPossibleDrill } from '../../operations/drill/run-drill';
+import type { DrilledPrograms } from '../../operations/drill/watch-programs';
 import type { Application } from '../application';
 import { settlePorts } from '../create/published-ports';
 import { sharedContainerWarnings } from '../lifecycle/node-consequences';
+import type { Proposal } from '../proposals/proposal';
 import type { Document } from '../reports/document';
 import { comparisonDocument } from '../reports/operation-reports';
 import { runOperation } from '../run-operation';
+import { selectNode } from '../select-node';
+import { faultNamed } from './fault-names';
 import { runningDrills, trackedBy } from './running-drills';
-
-export { planPossibleDrill } from '../../operations/drill/run-drill';
-export { undoInterruptedDrill } from './interrupted-drills';
 
 /** The most events kept in a report. More add nothing: a cluster that does not recover keeps repeating itself. */
 const MAX_EVENTS = 100;
@@ -110,4 +114,46 @@ export function compareWithEarlier(
   return earlier
     ? comparisonDocument(name, earlier, report)
     : { heading: name, lead: [text('There is no earlier drill to compare with.')], sections: [] };
+}
+
+export interface DrillRequest {
+  /** The first master if omitted. */
+  readonly node?: string | undefined;
+  /** `kill` if omitted. */
+  readonly fault?: string | undefined;
+  /** How long the user's programs get to come back, ms. */
+  readonly holdMs?: number | undefined;
+  readonly finish?: FinishRun;
+  /** What the question calls the node, if another one may be chosen later. */
+  readonly victimName?: Text | undefined;
+}
+
+/** Plans a failure drill. @param through what the programs' connections pass, if anything @throws Failure */
+export async function proposeDrill(
+  app: Application,
+  topology: TopologySnapshot,
+  { node, fault = 'kill', holdMs, finish, victimName }: DrillRequest,
+  through?: DrilledPrograms,
+): Promise<Proposal<DrillReport>> {
+  assertPossible(topology, 'drill');
+  const victim = selectNode(topology, node);
+  const plan = await planPossibleDrill(
+    app.monitor,
+    topology,
+    victim,
+    faultNamed(fault),
+    checkedFaultMs(holdMs),
+  );
+  return {
+    title: drillQuestion(plan, victimName),
+    remarks: [
+      ...bystanderWarnings(app.monitor, victim),
+      ...plan.remarks,
+      plan.rescue.expect,
+      ...drillWarnings(plan, topology.name),
+    ],
+    lines: plan.steps,
+    run: (operation, report = operation.step) =>
+      runDrill(app, topology, plan, { ...operation, report, through }, finish),
+  };
 }

@@ -2,7 +2,7 @@ import { Cancelled, errorMessage } from '../../domain/model/failure';
 import type { InterruptedDrill } from '../../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { undoInterruptedDrill as undo } from '../../operations/drill/undo-interrupted-drill';
+import { undoDrill } from '../../operations/drill/undo-interrupted-drill';
 import type { Application } from '../application';
 import { runOperation } from '../run-operation';
 import { drillsOf } from '../topologies';
@@ -44,7 +44,7 @@ export async function undoInterruptedDrill(
   if (!topology || !node) return undefined;
   const doing = text('Restoring {0} after an interrupted failure drill', node.name);
   const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
-    undo(app.monitor, drill, own),
+    undoDrill(app.monitor, drill, own),
   );
   if (!undone) return undefined;
   const done = undone.keysDeleted

@@ -13,7 +13,7 @@ const EVERY_MS = 500;
 /** A cluster client has long followed a redirection after this many looks. */
 const LOOKS = 4;
 
-export const NEEDS_CLUSTER_CLIENT = text(
+const NEEDS_CLUSTER_CLIENT = text(
   'Use a cluster client, which follows MOVED to the master of each key. {0} has the code for your library.',
   userAction('connectionCode'),
 );

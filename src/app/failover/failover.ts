@@ -1,4 +1,5 @@
 import type { Severity } from '../../domain/diagnosis/timeline/entry';
+import { assertPossible } from '../../domain/model/conditions';
 import { Failure } from '../../domain/model/failure';
 import { formatBytes, formatDuration } from '../../domain/model/format';
 import { switching } from '../../domain/model/health/effects';
@@ -7,12 +8,16 @@ import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import type { FailoverOutcome, Promotion } from '../../domain/topologies/failover/failover-plan';
+import { stepLines } from '../../domain/topologies/failover/failover-plan';
 import { planFailover, shardFor } from '../../domain/topologies/failover/plan-failover';
+import { checkFailover } from '../../operations/failover/check-readiness';
 import { promote } from '../../operations/failover/promote';
 import { runFailover } from '../../operations/failover/run-failover';
 import type { FailoverOptions } from '../../operations/failover/switch-roles';
 import type { Application } from '../application';
+import { type Proposal, without } from '../proposals/proposal';
 import { failedEntry, runOperation } from '../run-operation';
+import { selectNode } from '../select-node';
 
 /**
  * Fails over to a replica without losing an acknowledged write.
@@ -121,4 +126,60 @@ function headline({ to, heldMs, lostBytes, untold, evictedKeys }: FailoverOutcom
   const lost =
     lostBytes === 0 ? text('nothing was lost') : text('up to {0} were lost', formatBytes(lostBytes));
   return text('{0} is now master; writes paused for {1}, {2}.', to, formatDuration(heldMs), lost);
+}
+
+export interface FailoverProposal extends Proposal<FailoverOutcome> {
+  /** The replica to promote, if the master is lost and cannot hand over. */
+  readonly promotes?: string;
+}
+
+/** What a front end asks for. The options of the operation pass through as they are. */
+export interface FailoverRequest extends FailoverOptions {
+  /** The replica to promote or the master to fail over; needed if there are several masters. */
+  readonly node?: string | undefined;
+  /** Whether to propose a promotion, which loses writes, if the master is lost. */
+  readonly mayPromote?: boolean;
+}
+
+/** Plans a failover. @throws Failure */
+export function proposeFailover(
+  app: Application,
+  topology: TopologySnapshot,
+  { node, mayPromote = false, ...options }: FailoverRequest = {},
+): FailoverProposal {
+  assertPossible(topology, 'failOver');
+  const plan = planFailover(topology, node === undefined ? undefined : selectNode(topology, node).id);
+  if (plan.kind === 'failover')
+    return {
+      title: text('Fail over from {0} to {1}?', plan.master.name, plan.to.name),
+      remarks: plan.cost,
+      brief: without(
+        plan.cost,
+        text('Connections to the old master are closed, so that clients reconnect to the new one'),
+      ),
+      lines: stepLines(plan.steps),
+      check: (operation) => checkFailover(app.monitor, topology, plan, operation),
+      run: (operation) => failOver(app, topology, plan.to.id, operation, options),
+    };
+  const [promotion] = plan.promotions;
+  if (!promotion || !mayPromote)
+    throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
+  return proposePromotion(app, topology, promotion);
+}
+
+/** Plans to promote a replica whose master is lost. */
+export function proposePromotion(
+  app: Application,
+  topology: TopologySnapshot,
+  promotion: Promotion,
+): FailoverProposal {
+  return {
+    title: text('Promote {0}?', promotion.to.name),
+    remarks: promotion.givesUp,
+    lines: stepLines(promotion.steps),
+    promotes: promotion.to.name,
+    check: (operation) =>
+      checkFailover(app.monitor, topology, { to: promotion.to, others: promotion.others }, operation),
+    run: (operation) => promoteReplica(app, topology, promotion, operation),
+  };
 }

@@ -45,7 +45,7 @@ export class TopologyLocks {
    * @param act receives an operation that can prove that it still holds the lock
    * @throws Failure saying which operation holds the topology, since when and where; what `act` throws
    */
-  async hold<O extends OperationContext, T>(
+  async whileLocked<O extends OperationContext, T>(
     monitor: EngineMonitor,
     topology: TopologySnapshot,
     doing: Text,

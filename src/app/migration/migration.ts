@@ -1,48 +1,36 @@
-import { Cancelled, errorMessage, existing, Failure, withCause } from '../../domain/model/failure';
+import { assertPossible } from '../../domain/model/conditions';
+import { Cancelled, errorMessage, Failure, withCause } from '../../domain/model/failure';
+import { formatBytes, formatCount } from '../../domain/model/format';
 import { closing, moving } from '../../domain/model/health/effects';
 import { LossRefused } from '../../domain/model/loss';
 import type { OperationContext } from '../../domain/model/operation-context';
+import { countSlots, formatSlots } from '../../domain/model/slot-ranges';
 import type { Move } from '../../domain/model/slots/move';
-import type { SlotStats } from '../../domain/model/slots/slot-stats';
 import type { Effects, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
+import { findNodeByName } from '../../domain/model/topology';
 import {
   type MigrationEnd,
-  type MigrationEstimate,
   type MigrationResult,
   type MoveMethod,
   migrationEnd,
 } from '../../domain/topologies/migration/migration-progress';
 import { areWorthKeeping } from '../../domain/topologies/migration/move-back';
-import { movesProblem } from '../../domain/topologies/migration/moves';
-import { finishMigration as finish, undoMigration as undo } from '../../operations/migration/close-migration';
-import { estimateMigration as estimate, slotHeat as heat } from '../../operations/migration/estimate';
-import { moveSlots as move } from '../../operations/migration/move-slots';
+import {
+  type NamedMigrationRequest,
+  planMoves,
+  resolveRequest,
+} from '../../domain/topologies/migration/plan-migration';
+import { checkMoves } from '../../operations/migration/check-moves';
+import { finishMigration, undoMigration } from '../../operations/migration/close-migration';
+import { estimateMigration } from '../../operations/migration/estimate';
+import { moveSlots } from '../../operations/migration/move-slots';
 import type { Application } from '../application';
+import type { Proposal } from '../proposals/proposal';
 import { runOperation } from '../run-operation';
 
-/**
- * Estimates what moving slots would cost.
- * @param moves may be out of date, or come from another program
- * @throws Failure if the moves are not possible, or a master is not responding
- */
-export async function estimateMigration(
-  { monitor }: Application,
-  topologyId: string,
-  moves: readonly Move[],
-): Promise<MigrationEstimate> {
-  const topology = existing(monitor.store.get(topologyId));
-  const problem = movesProblem(topology, moves);
-  if (problem) throw new Failure(problem);
-  return estimate(monitor, topologyId, moves);
-}
-
-/** What each slot costs its server, if the servers measure that. @throws Failure if no master is responding */
-export const slotHeat = ({ monitor }: Application, topologyId: string): Promise<SlotStats> =>
-  heat(monitor, topologyId);
-
 /** Moves slots of a cluster while clients keep working. @throws Failure, Cancelled */
-export const moveSlots = (
+export const migrateSlots = (
   app: Application,
   topology: TopologySnapshot,
   moves: readonly Move[],
@@ -50,7 +38,7 @@ export const moveSlots = (
   operation: OperationContext,
 ): Promise<MigrationResult> =>
   run(app, topology, text('Moving slots in {0}', topology.name), moving(moves), operation, (own) =>
-    move(
+    moveSlots(
       app.monitor,
       app.migrations,
       topology.id,
@@ -61,7 +49,7 @@ export const moveSlots = (
   );
 
 /** Moves every open slot on to its target. @throws Failure, Cancelled */
-export const finishMigration = (
+export const finishOpenMigration = (
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
@@ -72,11 +60,11 @@ export const finishMigration = (
     text('Finishing the migration in {0}', topology.name),
     closing(topology),
     operation,
-    (own) => finish(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+    (own) => finishMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
   );
 
 /** Moves every open slot back to its source. @throws Failure, Cancelled */
-export const undoMigration = (
+export const undoOpenMigration = (
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
@@ -87,7 +75,7 @@ export const undoMigration = (
     text('Undoing the migration in {0}', topology.name),
     closing(topology),
     operation,
-    (own) => undo(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+    (own) => undoMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
   );
 
 /** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
@@ -135,3 +123,72 @@ function broken(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
 
 const inOneLine = (failure: Failure): Text =>
   failure.next ? text('{0}. {1}', withCause(failure), failure.next) : withCause(failure);
+
+export interface Resharded extends Omit<MigrationResult, 'method'> {
+  /** Undefined if there was nothing to move. */
+  readonly method?: MoveMethod;
+  readonly summary: Text;
+}
+
+export interface ReshardProposal extends Proposal<Resharded> {
+  /** What the move would cost. Finding out takes time, so it is not among the remarks. @throws Failure */
+  estimate(): Promise<Text[]>;
+}
+
+/** Plans which slots move where. There are no lines if nothing has to move. @throws Failure */
+export function proposeReshard(
+  app: Application,
+  topology: TopologySnapshot,
+  request: NamedMigrationRequest,
+): ReshardProposal {
+  assertPossible(topology, 'moveSlots');
+  const plan = planMoves(topology, resolveRequest(topology, request));
+  if (plan.kind === 'cannot')
+    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
+  if (plan.kind === 'nothing') {
+    const nothing = { slotsMoved: 0, keysMoved: 0, tookMs: 0, longestCallMs: undefined, remarks: [] };
+    return {
+      title: text('Move slots in {0}?', topology.name),
+      remarks: [plan.why],
+      lines: [],
+      estimate: async () => [],
+      run: async () => ({ outcome: 'done', ...nothing, summary: text('Nothing was moved. {0}', plan.why) }),
+    };
+  }
+  return proposeMoves(app, topology, plan.moves);
+}
+
+/**
+ * The same for moves that the user has chosen.
+ * @param options `shownRanges`: how many ranges of slots a line names
+ */
+export function proposeMoves(
+  app: Application,
+  topology: TopologySnapshot,
+  moves: readonly Move[],
+  { method, shownRanges }: { readonly method?: MoveMethod; readonly shownRanges?: number } = {},
+): ReshardProposal {
+  const name = (id: string): string => findNodeByName(topology, id).name;
+  return {
+    title: text('Move slots in {0}?', topology.name),
+    remarks: [],
+    lines: moves.map(({ from, to, slots }) =>
+      text(
+        '{0} slots from {1} to {2}: {3}',
+        countSlots(slots),
+        name(from),
+        name(to),
+        formatSlots(slots, shownRanges),
+      ),
+    ),
+    async estimate() {
+      const { keys, bytes } = await estimateMigration(app.monitor, topology.id, moves);
+      return [text('{0} keys ({1})', formatCount(keys), formatBytes(bytes))];
+    },
+    check: (operation) => checkMoves(app.monitor, topology, moves, operation),
+    async run(operation) {
+      const result = await migrateSlots(app, topology, moves, method, operation);
+      return { ...result, summary: migrationEnd(result) };
+    },
+  };
+}

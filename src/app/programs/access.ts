@@ -29,7 +29,7 @@ export class NoWayIn extends Failure {}
  * @param machine the only one on which programs reach the ports, if it is not this one
  * @throws NoWayIn
  */
-export function refuseElsewhere(machine: string | undefined): void {
+function refuseElsewhere(machine: string | undefined): void {
   if (machine === undefined) return;
   throw new NoWayIn(
     text('Programs on this machine cannot connect: ports are published only for programs on {0}', machine),

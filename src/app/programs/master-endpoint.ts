@@ -12,8 +12,6 @@ import { issuerOf } from '../../operations/tls/topology-certificates';
 import type { Application } from '../application';
 import type { ProgramAccess } from './access';
 
-export type { DrilledEndpoint } from '../../operations/drill/endpoint-programs';
-
 const LOOPBACK = '127.0.0.1';
 const EVERY_ADDRESS = '0.0.0.0';
 

@@ -14,7 +14,7 @@ import { createBackup, discardBackup } from '../../operations/backup/create-back
 import { dataMasters } from '../../operations/backup/data-masters';
 import { type Restored, restoreBackup } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
-import { createTopology, withFreePorts } from '../create/create';
+import { setUpTopology, withFreePorts } from '../create/create';
 import { runOperation } from '../run-operation';
 import { queryTopology } from '../topologies';
 import type { Proposal } from './proposal';
@@ -75,7 +75,7 @@ export async function proposeClone(
       let restored: Restored = { keys: 0, expired: 0 };
       let carried: Text[] = [];
       const handMade = await readHandMade(monitor, source.id, wanted, operation.signal);
-      const id = await createTopology(app, spec, password, operation, undefined, {
+      const id = await setUpTopology(app, spec, password, operation, undefined, {
         file: mark,
         async loadData(targetId) {
           await monitor.relist();

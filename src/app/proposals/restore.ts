@@ -6,10 +6,11 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
 import { totalKeys } from '../../domain/topologies/backup/backup';
+import { findData } from '../../operations/backup/data-sources';
 import { checkImport } from '../../operations/backup/import-data';
 import { checkRestore } from '../../operations/backup/restore-backup';
 import type { Application } from '../application';
-import { findData, importData, restoreAnew, restoreBackup } from '../backup/backup';
+import { importIntoTopology, restoreAsNewTopology, restoreTopology } from '../backup/backup';
 import { queryTopology } from '../topologies';
 import type { Proposal, Question } from './proposal';
 import { proposeCreation } from './topology';
@@ -44,7 +45,7 @@ export async function proposeRestore(
   return {
     ...(await replacementQuestion(app, topology, source)),
     check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
-    run: (operation) => restoreBackup(app, backup, topology, operation),
+    run: (operation) => restoreTopology(app, backup, topology, operation),
   };
 }
 
@@ -61,7 +62,7 @@ export async function proposeImport(
     ...(await replacementQuestion(app, topology, joinTexts([source, ...data.remarks], ' ') ?? source)),
     lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
     check: (operation) => checkImport(app.monitor, data, topology.id, operation),
-    run: (operation) => importData(app, paths, topology, operation),
+    run: (operation) => importIntoTopology(app, paths, topology, operation),
   };
 }
 
@@ -77,7 +78,7 @@ export async function proposeRestoreAsNew(
     });
   return {
     ...(await proposeCreation(app, { ...backup.spec, name })),
-    run: (operation) => restoreAnew(app, backup, name, operation),
+    run: (operation) => restoreAsNewTopology(app, backup, name, operation),
   };
 }
 

@@ -10,10 +10,10 @@ import { withReachableClients } from '../../monitor/reachability';
 import type { Application } from '../application';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
 import {
-  createTopology,
   creationSummary,
   removalSummary,
-  removeTopology,
+  setUpTopology,
+  tearDownTopology,
   withFreePorts,
 } from '../create/create';
 import { movedPortNotes, type PortNeeds } from '../create/wanted-ports';
@@ -49,7 +49,7 @@ export async function proposeCreation(
     async run(operation) {
       const loadData = await prepareSeed(app, seed);
       const withPorts = placed ? spec : await withFreePorts(app, spec);
-      return createTopology(app, withPorts, password, operation, placed?.machines, { loadData });
+      return setUpTopology(app, withPorts, password, operation, placed?.machines, { loadData });
     },
   };
 }
@@ -99,6 +99,6 @@ export function proposeRemoval(app: Application, topology: TopologySnapshot): Pr
       ...remarks,
     ],
     lines: removalSummary(topology),
-    run: (operation) => removeTopology(app, topology, operation),
+    run: (operation) => tearDownTopology(app, topology, operation),
   };
 }

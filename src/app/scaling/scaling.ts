@@ -20,7 +20,7 @@ import {
 import { removeNode } from '../../operations/scaling/remove-node';
 import type { Application } from '../application';
 import { settlePorts } from '../create/published-ports';
-import { proposeFailover } from '../proposals/failover';
+import { proposeFailover } from '../failover/failover';
 import { type Proposal, without } from '../proposals/proposal';
 import { runOperation } from '../run-operation';
 import { selectNode } from '../select-node';

@@ -12,7 +12,7 @@ import { NotYet, settleAll, waitUntil } from '../../operations/nodes/wait';
 import { removeByLabel } from '../../operations/removal/remove-topology';
 import { scaled } from '../../time-limits';
 import type { Application } from '../application';
-import { removeTopology } from '../create/create';
+import { tearDownTopology } from '../create/create';
 
 /** What cleans up must not be canceled with what it cleans up after. */
 export const unstoppable: OperationContext = { signal: NEVER, step() {} };
@@ -31,7 +31,7 @@ export async function removeTemporary(
   if (!monitor.store.get(id)) await monitor.relist();
   const topology = monitor.store.get(id);
   // The removal would otherwise make it an ordinary topology first.
-  if (topology) await removeTopology(app, { ...topology, temporary: undefined }, operation, true);
+  if (topology) await tearDownTopology(app, { ...topology, temporary: undefined }, operation, true);
   // Without containers, a topology is not listed at once.
   else await removeByLabel(await monitor.connect(), id, operation.proveLock);
 }

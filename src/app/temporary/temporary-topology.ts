@@ -17,11 +17,11 @@ import type { Text } from '../../domain/model/text';
 import { reachesContainers } from '../../monitor/reachability';
 import { firstFreePort } from '../../operations/create/choose-ports';
 import { createTopology, type LoadData } from '../../operations/create/create-topology';
+import { secretsFor } from '../../operations/create/new-secrets';
 import { fetchImage } from '../../operations/images/inspect-image';
 import { removeByLabel } from '../../operations/removal/remove-topology';
 import type { Application } from '../application';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
-import { secretsFor } from '../create/create';
 import { waitForPorts } from '../create/published-ports';
 import { searchWarning } from '../create/search-warning';
 import {

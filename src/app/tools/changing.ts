@@ -1,12 +1,11 @@
 import { startCaveat } from '../../domain/compose/describe-start';
 import { render, text } from '../../domain/model/text';
 import { nextStartAfter } from '../compose/next-start';
-import { failoverOutcome } from '../failover/failover';
+import { proposeDrill } from '../drill/drill';
+import { failoverOutcome, proposeFailover } from '../failover/failover';
+import { proposeReshard } from '../migration/migration';
 import { plainRepair } from '../plain-topology';
-import { proposeDrill } from '../proposals/drill';
-import { proposeFailover } from '../proposals/failover';
 import { proposeRepair } from '../proposals/repair';
-import { proposeReshard } from '../proposals/reshard';
 import { guessedEdits, planRepairs } from '../repair/plan-repairs';
 import { markdownText } from '../reports/document';
 import { drillDocument } from '../reports/operation-reports';

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { createBackup, deleteBackups, exportBackup } from '../../app/backup/backup';
+import { backUpTopology, deleteBackups } from '../../app/backup/backup';
 import type { Proposal } from '../../app/proposals/proposal';
 import {
   proposeImport,
@@ -14,6 +14,7 @@ import { formatBytes, formatCount } from '../../domain/model/format';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { suggestedBackupName, totalBytes, totalKeys } from '../../domain/topologies/backup/backup';
+import { exportBackup } from '../../operations/backup/export-backup';
 import { nextCommand } from '../advice';
 import { type Invocation, isAgreed, perform, READS } from '../invocation';
 import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../options';
@@ -121,7 +122,7 @@ async function backUp(
 ): Promise<void> {
   const { app, out, operation } = invocation;
   const name = wanted?.trim() ?? suggestedBackupName(topology.name, (await backupsOf(invocation)).saved);
-  const summary = say(await createBackup(app, topology, name, operation));
+  const summary = say(await backUpTopology(app, topology, name, operation));
   out.result({ ...plainBackup(selectBackup((await backupsOf(invocation)).saved, name)), summary }, summary);
 }
 

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
+import { proposeDrill } from '../../app/drill/drill';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../app/drill/fault-names';
-import { proposeDrill } from '../../app/proposals/drill';
 import { performOnNodes } from '../arguments/node-arguments';
 import { drillOperation, faultMsOf, giveVerdict } from '../drill/drill-verdict';
 import { type VerdictOptions, withVerdictOptions } from '../drill/verdict-options';

@@ -1,9 +1,8 @@
 import type { Command } from 'commander';
 import { nextStartAfter } from '../../app/compose/next-start';
 import { plainNextStart } from '../../app/compose/plain-next-start';
-import { failoverOutcome } from '../../app/failover/failover';
+import { failoverOutcome, proposeFailover } from '../../app/failover/failover';
 import { plainFailover } from '../../app/plain-topology';
-import { proposeFailover } from '../../app/proposals/failover';
 import { Failure } from '../../domain/model/failure';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';

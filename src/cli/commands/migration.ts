@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
+import { proposeReshard } from '../../app/migration/migration';
 import { plainReshard } from '../../app/plain-topology';
-import { proposeReshard } from '../../app/proposals/reshard';
 import { nodesNamed } from '../../domain/model/node-names';
 import { countSlots } from '../../domain/model/slot-ranges';
 import type { TopologySnapshot } from '../../domain/model/snapshot';

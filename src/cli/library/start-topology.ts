@@ -6,9 +6,12 @@ import { seedOf } from '../../app/backup/seed';
 import { startClusterCheck } from '../../app/cluster-check/cluster-check';
 import { waitReady } from '../../app/create/bring-up';
 import { portNeeds } from '../../app/create/wanted-ports';
+import { proposeDrill } from '../../app/drill/drill';
+import { proposeFailover } from '../../app/failover/failover';
 import type { NodeActionName } from '../../app/lifecycle/node-actions';
 import { loadedTopology } from '../../app/loaded-topology';
 import { LOG_LINES, logLines, readNodeLogs } from '../../app/logs/node-logs';
+import { proposeReshard } from '../../app/migration/migration';
 import { plainReshard, plainTopology } from '../../app/plain-topology';
 import { assertReachable } from '../../app/programs/access';
 import { type ForwardedNodes, forwardNodes } from '../../app/programs/forward-nodes';
@@ -18,10 +21,7 @@ import {
   type OpenEndpoint,
   openEndpoint,
 } from '../../app/programs/master-endpoint';
-import { proposeDrill } from '../../app/proposals/drill';
-import { proposeFailover } from '../../app/proposals/failover';
 import { proposeNodeAction } from '../../app/proposals/nodes';
-import { proposeReshard } from '../../app/proposals/reshard';
 import { creationWarnings, swarmWarnings, withChosenPassword } from '../../app/proposals/topology';
 import { clusterCheckReport, clusterCommand } from '../../app/reports/cluster-check-report';
 import { markdownText } from '../../app/reports/document';

@@ -10,7 +10,7 @@ import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/fail
 import { formatBytes } from '../../domain/model/format';
 import { DEFAULT_IMAGE } from '../../domain/model/images/official-images';
 import type { OperationContext } from '../../domain/model/operation-context';
-import { text } from '../../domain/model/text';
+import { type Text, text } from '../../domain/model/text';
 import {
   backupVolume,
   DUMP_FILE,
@@ -18,6 +18,7 @@ import {
   shardPath,
   totalBytes,
 } from '../../domain/topologies/backup/backup';
+import type { EngineAccess } from '../../monitor/roles';
 import { fetchImage } from '../images/inspect-image';
 import { assertVolume, withVolume } from './backup-volume';
 import { progressCounter } from './progress';
@@ -25,15 +26,16 @@ import { progressCounter } from './progress';
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names
  * only when all have been written and read back.
- * @returns their paths
+ * @returns their paths, and what was done in a sentence
  * @throws Failure, Cancelled
  */
 export async function exportBackup(
-  engine: Engine,
+  monitor: EngineAccess,
   backup: Backup,
   folder: string,
   operation: OperationContext,
-): Promise<string[]> {
+): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
+  const engine = await monitor.connect();
   let staging: string | undefined;
   try {
     await assertVolume(engine, backup);
@@ -44,7 +46,8 @@ export async function exportBackup(
     await refuseOtherFiles(folder);
     const final = (path: string): string => resolve(folder, basename(path));
     for (const path of written) await rename(path, final(path));
-    return written.map(final);
+    const what = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
+    return { files: written.map(final), what };
   } catch (error) {
     throwIfCancelled(operation.signal);
     if (error instanceof Failure) throw error;

@@ -27,7 +27,7 @@ import { restoreSettings, settingsOf, settingsToCompare } from './drill-settings
 import { EarlyDemotion } from './early-demotion';
 import { FaultWitness } from './fault-witness';
 import { beginFault, continueFault, endFault, recordOf } from './inject-fault';
-import { type DrilledPrograms, watchPrograms } from './watch-programs';
+import { type DrilledPrograms, watchDrilledPrograms } from './watch-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
 export interface DrillWork extends OperationContext, DrillTimes {
@@ -98,7 +98,7 @@ export async function drill(
   const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
   const clients = new DrillClients(monitor, topology, plan);
-  const programs = watchPrograms(monitor, topology, plan, work.through, work);
+  const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
   const witness = new FaultWitness(monitor, topology, plan);
   const demotion =
     work.isDisposable && work.through && 'endpoint' in work.through

@@ -23,7 +23,7 @@ const MASTER_MS = 60_000;
  * @returns undefined when another process is already doing it
  * @throws Failure, Cancelled
  */
-export async function undoInterruptedDrill(
+export async function undoDrill(
   monitor: Provisioner,
   drill: InterruptedDrill,
   operation: OperationContext,

@@ -20,7 +20,7 @@ export type DrilledPrograms =
     };
 
 /** Judges programs by their traffic if it passes through us, and samples all others. */
-export function watchPrograms(
+export function watchDrilledPrograms(
   monitor: ServerAccess,
   topology: TopologySnapshot,
   plan: DrillPlan,

@@ -33,7 +33,7 @@ async function standingOf(replica: Replica, timeoutMs: number): Promise<ReplicaP
  * @param forMs how long to wait, in ms; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
-export async function waitUntilCaughtUp(
+async function waitUntilCaughtUp(
   replica: Replica,
   goal: { readonly offset: number; readonly replicationId: string },
   forMs: number,

@@ -30,7 +30,7 @@ export const NOTICED_MS = 1500;
 export const failsOverByItself = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
 
 /** The setting with which a replica is not promoted. */
-export const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
+const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
   shape === 'cluster' ? 'cluster-replica-no-failover' : 'replica-priority';
 
 /**

@@ -6,6 +6,7 @@ import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { observedRole } from '../../domain/model/topology';
 import type { MigrationEstimate } from '../../domain/topologies/migration/migration-progress';
+import { movesProblem } from '../../domain/topologies/migration/moves';
 import type { NodeControl, ServerAccess } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { estimateBytes } from './measure-slots';
@@ -14,7 +15,8 @@ import { safeMethod } from './safe-method';
 
 /**
  * Estimates a migration: the keys as counted by their owners, their size, and the method that would be used.
- * @throws Failure when an owner does not respond
+ * @param moves may be out of date, or come from another program
+ * @throws Failure if the moves are not possible, or an owner does not respond
  */
 export async function estimateMigration(
   monitor: NodeControl,
@@ -23,6 +25,8 @@ export async function estimateMigration(
 ): Promise<MigrationEstimate> {
   await monitor.connect();
   const topology = existing(monitor.store.get(topologyId));
+  const problem = movesProblem(topology, moves);
+  if (problem) throw new Failure(problem);
   const nodeOf = (id: string) => topology.nodes.find((n) => n.id === id);
   const counted = await countMoves(moves, monitoredOwners(monitor, topology));
   const sizes = await Promise.all(

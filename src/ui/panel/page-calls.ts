@@ -1,7 +1,7 @@
 import { runningDrills } from '../../app/drill/running-drills';
-import { estimateMigration, slotHeat } from '../../app/migration/migration';
 import { Failure } from '../../domain/model/failure';
 import { text } from '../../domain/model/text';
+import { estimateMigration, slotHeat } from '../../operations/migration/estimate';
 import type { HostCall, MigrationAction, MigrationCall, QueryCall } from '../../protocol';
 import type { CommandContext } from '../command-context';
 import { COMMANDS } from '../commands/commands';
@@ -37,7 +37,7 @@ export async function runPageCall(
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
-  if (call.name === 'slotStats') return slotHeat(context, topologyId);
+  if (call.name === 'slotStats') return slotHeat(context.monitor, topologyId);
   if (call.name === 'nodeDetails') return nodeDetails(context, topologyId, call.node);
   if ('moves' in call || call.name === 'migration') return runMovingCall(context, topologyId, call);
   if (call.name === 'report')
@@ -69,7 +69,7 @@ async function runMovingCall(
 ): Promise<unknown> {
   switch (call.name) {
     case 'estimateMigration':
-      return estimateMigration(context, topologyId, call.moves);
+      return estimateMigration(context.monitor, topologyId, call.moves);
     case 'startMigration':
       return startMoving(context, topologyId, call.moves, call.method);
     case 'moveBack':

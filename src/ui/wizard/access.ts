@@ -1,9 +1,9 @@
-import { generatePassword } from '../../app/create/create';
 import { isLoopback } from '../../domain/model/addresses/addresses';
 import type { ClientLocation } from '../../domain/model/connection-info';
 import { passwordProblem } from '../../domain/model/secrets';
 import { type AppRights, masterNameOf, type Spec, USUAL_RIGHTS } from '../../domain/model/spec';
 import { masterNameProblem } from '../../domain/topologies/create/validate-spec';
+import { generatePassword } from '../../operations/create/new-secrets';
 import { t } from '../localize';
 import { settings } from '../settings';
 import type { Draft } from './draft';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { restoreBackup } from '../../../src/app/backup/backup';
+import { restoreTopology } from '../../../src/app/backup/backup';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import type { Backup } from '../../../src/domain/model/backup';
 import { LossRefused } from '../../../src/domain/model/loss';
@@ -29,7 +29,7 @@ const run = (line: string): Promise<unknown> => fixture.run(master, ...line.spli
 const backUp = (operation = work()): Promise<Backup> =>
   createBackup(fixture.monitor, topology.id, topology.name, operation);
 const restore = async (backup: Backup, operation: OperationContext = work()): Promise<string> =>
-  render(await restoreBackup(app, backup, topology, operation));
+  render(await restoreTopology(app, backup, topology, operation));
 const backups = async (): Promise<Backup[]> =>
   (await listBackups(await fixture.engine())).saved.filter((backup) => backup.topology.id === topology.id);
 

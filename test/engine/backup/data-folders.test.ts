@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { importData, restoreBackup } from '../../../src/app/backup/backup';
+import { importIntoTopology, restoreTopology } from '../../../src/app/backup/backup';
 import { bringUp } from '../../../src/app/create/bring-up';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { exec } from '../../../src/docker/exec/exec';
@@ -107,8 +107,9 @@ const singleFile = (): Buffer =>
 async function imported(paths: string[], acceptLoss = false): Promise<string> {
   await run('FLUSHALL');
   await run('SET', 'k1', 'mine');
-  return importData(fixture.app, paths, target, { ...work(), acceptLoss }).then(render, (error: Failure) =>
-    failureSentence(error),
+  return importIntoTopology(fixture.app, paths, target, { ...work(), acceptLoss }).then(
+    render,
+    (error: Failure) => failureSentence(error),
   );
 }
 
@@ -228,7 +229,7 @@ testRows<[string, () => string]>([
 ])('data that is replaced by %s stays as a backup', async (_, path) => {
   const [, name = ''] = /: 0 keys.*The previous data is kept as "(.+)"/.exec(await imported([path()])) ?? [];
   expect(await state()).toEqual([0, null]);
-  await restoreBackup(
+  await restoreTopology(
     fixture.app,
     selectBackup((await listBackups(await fixture.engine())).saved, name),
     target,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exportBackup, importData } from '../../../src/app/backup/backup';
+import { importIntoTopology } from '../../../src/app/backup/backup';
 import { exec } from '../../../src/docker/exec/exec';
 import { putFiles } from '../../../src/docker/files/files';
 import { Cancelled, type Failure, failureSentence } from '../../../src/domain/model/failure';
@@ -11,6 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/s
 import { render } from '../../../src/domain/model/text';
 import { applicationOn } from '../../../src/features';
 import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
+import { exportBackup } from '../../../src/operations/backup/export-backup';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { dataSet } from '../../fixtures/generated-data/data-set';
@@ -57,7 +58,7 @@ async function exported(t: TopologySnapshot, folder = newFolder(), operation = w
 /** Expects that an import fails before it changes anything. @returns the message */
 async function refusal(path: string, t: TopologySnapshot): Promise<string> {
   const operation = work();
-  const said = await importData(app, [path], t, operation).then(render, (error: Failure) =>
+  const said = await importIntoTopology(app, [path], t, operation).then(render, (error: Failure) =>
     failureSentence(error),
   );
   expect(operation.steps).not.toContain('Deleting the current data');
@@ -70,14 +71,14 @@ test('data travels as files from Redis to a Valkey cluster, and from its shards 
 }, async () => {
   await fill(single, 1);
   const wanted = await contentsOf(single);
-  const said = await importData(app, [join(await exported(single), 'dump.rdb')], cluster, work());
+  const said = await importIntoTopology(app, [join(await exported(single), 'dump.rdb')], cluster, work());
   expect(render(said)).toBe(`Imported dump.rdb: ${wanted.size - 1} keys`);
   expect(await contentsOf(cluster)).toEqual(wanted);
 
   const shards = await exported(cluster);
   expect(readdirSync(shards)).toEqual(['shard-1.rdb', 'shard-2.rdb', 'shard-3.rdb']);
   const sentinel = await fixture.create(await fixture.spec('sentinel', 'valkey/valkey:9.1', { replicas: 1 }));
-  await importData(app, [shards], sentinel, work());
+  await importIntoTopology(app, [shards], sentinel, work());
   expect(await contentsOf(sentinel)).toEqual(wanted);
   expect(await savedVolumes(await fixture.engine(), sentinel.name)).toEqual([]);
 });
@@ -120,12 +121,12 @@ test('a file whose beginning cannot load is refused before it is copied, and a l
   ] as const) {
     writeFileSync(path, content);
     const operation = work();
-    const said = await importData(app, [path], single, operation).then(render, failureSentence);
+    const said = await importIntoTopology(app, [path], single, operation).then(render, failureSentence);
     expect(said).toContain(cause);
     expect(operation.steps.join()).not.toMatch(/Copying|Unpacking/);
   }
   writeFileSync(path, gzipSync(intact));
-  expect(render(await importData(app, [path], single, work()))).toContain('Imported dump.rdb');
+  expect(render(await importIntoTopology(app, [path], single, work()))).toContain('Imported dump.rdb');
   await fixture.run(masterOf(single), 'FLUSHALL');
 });
 
@@ -170,7 +171,7 @@ test('canceling leaves nothing behind, and an export overwrites nothing', { tags
   await expect(exported(single, folder)).rejects.toThrow('already contains dump.rdb');
 
   const before = await contentsOf(cluster);
-  await expect(importData(app, [folder], cluster, canceledWhileCopying())).rejects.toThrow(Cancelled);
+  await expect(importIntoTopology(app, [folder], cluster, canceledWhileCopying())).rejects.toThrow(Cancelled);
   expect(await contentsOf(cluster)).toEqual(before);
   expect(await savedVolumes(await fixture.engine(), cluster.name)).toEqual([]);
 });

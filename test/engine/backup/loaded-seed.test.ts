@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { prepareSeed } from '../../../src/app/backup/seed';
 import { waitReady } from '../../../src/app/create/bring-up';
-import { createTopology } from '../../../src/app/create/create';
+import { setUpTopology } from '../../../src/app/create/create';
 import { Cancelled, Failure } from '../../../src/domain/model/failure';
 import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape, Spec } from '../../../src/domain/model/spec';
@@ -40,7 +40,7 @@ async function seeded(spec: Spec, content: Buffer, operation = work()) {
   const path = join(folder, `${spec.name}.rdb`);
   writeFileSync(path, content);
   const loadData = await prepareSeed(fixture.app, { paths: [path] });
-  const id = await createTopology(fixture.app, spec, undefined, operation, undefined, { loadData });
+  const id = await setUpTopology(fixture.app, spec, undefined, operation, undefined, { loadData });
   onTestFinished(async () => removeByLabel(await fixture.engine(), id), 60_000);
   await pollTopology(fixture.monitor, id);
   expect(readFileSync(path).equals(content)).toBe(true);

@@ -4,10 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis, type RedisOptions } from 'ioredis';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { exportBackup } from '../../../src/app/backup/backup';
 import { prepareSeed } from '../../../src/app/backup/seed';
 import { bringUp } from '../../../src/app/create/bring-up';
-import { createTopology } from '../../../src/app/create/create';
+import { setUpTopology } from '../../../src/app/create/create';
 import { openTopology } from '../../../src/app/topologies';
 import { readFile } from '../../../src/docker/files/files';
 import { readRestoreRecords } from '../../../src/docker/records/restore-records';
@@ -20,6 +19,7 @@ import type { Shape, Spec } from '../../../src/domain/model/spec';
 import { render, type Text } from '../../../src/domain/model/text';
 import { containerOf, dataNodes, observedRole } from '../../../src/domain/model/topology';
 import { createBackup } from '../../../src/operations/backup/create-backup';
+import { exportBackup } from '../../../src/operations/backup/export-backup';
 import { restoreBackup } from '../../../src/operations/backup/restore-backup';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { ownConnection } from '../../../src/operations/nodes/node-handle';
@@ -260,7 +260,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       })();
 
       const loadData = await prepareSeed(fixture.app, { paths: files });
-      const id = await createTopology(fixture.app, spec, login.password, work(), undefined, {
+      const id = await setUpTopology(fixture.app, spec, login.password, work(), undefined, {
         loadData,
       }).finally(() => {
         isWriting = false;

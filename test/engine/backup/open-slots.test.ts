@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createBackup, restoreBackup } from '../../../src/app/backup/backup';
+import { backUpTopology, restoreTopology } from '../../../src/app/backup/backup';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { keySlot } from '../../../src/domain/model/slots/key-slot';
 import { render } from '../../../src/domain/model/text';
@@ -30,14 +30,14 @@ onServers('redis:8.6', (image) => {
     await fixture.run(second, 'CLUSTER', 'SETSLOT', String(open), 'IMPORTING', selfPeer(first)?.id ?? '');
     await fixture.run(first, 'CLUSTER', 'SETSLOT', String(open), 'MIGRATING', selfPeer(second)?.id ?? '');
 
-    await createBackup(fixture.app, t, t.name, work());
+    await backUpTopology(fixture.app, t, t.name, work());
     const engine = await fixture.engine();
     const backup = (await listBackups(engine)).saved.find(({ name }) => name === t.name);
     if (!backup) throw new Error('no backup');
     onTestFinished(() => deleteBackup(engine, backup.id));
 
     const copy = await create();
-    const said = render(await restoreBackup(fixture.app, backup, copy, work()));
+    const said = render(await restoreTopology(fixture.app, backup, copy, work()));
     expect(said).toContain(`${second.name} had other values for keys of another master (keys: 1)`);
     expect(await fixture.run(master(copy, 0), 'MGET', '{b}stayed', '{b}moved', '{b}both')).toEqual([
       'v',

@@ -51,7 +51,7 @@ test('a process that cannot remove its topology ends all the same, and the next 
   if (!topology) throw new Error(`no topology ${name}`);
   const { locks } = applicationOn(fixture.monitor, 'another process', '1.0.0');
   const rest = textOf(child.stdout);
-  await locks.hold(fixture.monitor, topology, text('Testing'), work(), async () => {
+  await locks.whileLocked(fixture.monitor, topology, text('Testing'), work(), async () => {
     child.stdin.end();
     await once(child, 'exit');
   });

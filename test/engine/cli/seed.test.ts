@@ -22,7 +22,7 @@ beforeAll(async () => {
   await writeData(dataPorts(source), (features) => dataSet(1, { ...features, databases: false }));
   wanted = await readData(dataPorts(source));
   const backup = await createBackup(fixture.monitor, source.id, source.name, work());
-  await exportBackup(await fixture.engine(), backup, join(project.path, 'data'), work());
+  await exportBackup(fixture.monitor, backup, join(project.path, 'data'), work());
   await deleteBackup(await fixture.engine(), backup.id);
   writeFileSync(join(project.path, 'cut.rdb'), readFileSync(dump).subarray(0, 2000));
 });

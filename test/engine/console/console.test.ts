@@ -219,7 +219,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
     'DEBUG RELOAD',
   ];
   const whileRestoring = (act: () => Promise<void>): Promise<void> =>
-    app.locks.hold(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), act);
+    app.locks.whileLocked(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), act);
 
   test('destroys nothing unasked', async () => {
     await me.type(0, 'SET kept 1');

@@ -51,7 +51,7 @@ test('the handout does the replication exercise, and a pasted flush asks first a
   expect(await me.paste(flush)).toEqual([]);
   await expect(me.paste(flush, { ticksAll: true })).rejects.toThrow('Canceled, and not sent');
   me.agrees = true;
-  await app.locks.hold(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), () =>
+  await app.locks.whileLocked(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), () =>
     expect(me.paste(flush, { ticksAll: true })).rejects.toThrow('is busy: Restoring'),
   );
   expect(await fixture.run(me.node(0), 'GET', 'syw')).toBe('gogo');
@@ -137,7 +137,7 @@ test('redis-cli --cluster builds the cluster, and has the guards of typed comman
   expect(await tool('check 127.0.0.1:1')).toContain('no node of this topology has the address 127.0.0.1:1');
   expect(await tool(`reshard ${at}`)).toContain('it needs --cluster-from');
   expect(await tool(`check ${at} --rdb x`)).toContain('does not run --rdb');
-  await app.locks.hold(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), async () => {
+  await app.locks.whileLocked(fixture.monitor, fixture.get(me.id), text('Restoring'), work(), async () => {
     expect(await tool(`rebalance ${at}`)).toContain('is busy: Restoring');
     expect(await tool(`check ${at}`)).toBe('');
   });

@@ -1,6 +1,11 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { createBackup, deleteBackups, restoreAnew, restoreBackup } from '../../../src/app/backup/backup';
-import { removeTopology } from '../../../src/app/create/create';
+import {
+  backUpTopology,
+  deleteBackups,
+  restoreAsNewTopology,
+  restoreTopology,
+} from '../../../src/app/backup/backup';
+import { tearDownTopology } from '../../../src/app/create/create';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { killContainer, startContainer, stopContainer } from '../../../src/docker/containers/containers';
 import { isHostPortFree } from '../../../src/docker/networks/ports';
@@ -82,18 +87,18 @@ test('a backup is restored into it, and into a new topology of the same kind', {
   tags: ['release'],
   timeout: 180_000,
 }, async () => {
-  await createBackup(fixture.app, fixture.get(id), name, work());
+  await backUpTopology(fixture.app, fixture.get(id), name, work());
   const backup = (await listBackups(await fixture.engine())).saved.find((one) => one.name === name);
   if (!backup) throw new Error('no backup');
   onTestFinished(() => deleteBackups(fixture.monitor, [backup], work()));
   await fixture.run(fixture.master(id), 'FLUSHALL');
-  await restoreBackup(fixture.app, backup, fixture.get(id), work());
+  await restoreTopology(fixture.app, backup, fixture.get(id), work());
   await expectIntact();
 
-  const copy = await restoreAnew(fixture.app, backup, `${name}-copy`, work());
+  const copy = await restoreAsNewTopology(fixture.app, backup, `${name}-copy`, work());
   fixture.adopt(copy.id);
   await expectIntact(copy.id);
-  await removeTopology(fixture.app, fixture.get(copy.id), work());
+  await tearDownTopology(fixture.app, fixture.get(copy.id), work());
   expect(await fixture.leftovers(copy.id)).toEqual([]);
 });
 

@@ -1,9 +1,9 @@
 import type { Application } from '../../../src/app/application';
-import { createBackup, restoreBackup } from '../../../src/app/backup/backup';
-import { planPossibleDrill, runDrill } from '../../../src/app/drill/drill';
+import { backUpTopology, restoreTopology } from '../../../src/app/backup/backup';
+import { runDrill } from '../../../src/app/drill/drill';
 import { failOver, promoteReplica } from '../../../src/app/failover/failover';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { moveSlots, undoMigration } from '../../../src/app/migration/migration';
+import { migrateSlots, undoOpenMigration } from '../../../src/app/migration/migration';
 import { growTopology, shrinkTopology } from '../../../src/app/scaling/scaling';
 import { listBackups } from '../../../src/docker/volumes/volumes';
 import { Cancelled } from '../../../src/domain/model/failure';
@@ -13,6 +13,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/s
 import type { Text } from '../../../src/domain/model/text';
 import { promotions, shardFor } from '../../../src/domain/topologies/failover/plan-failover';
 import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
+import { planPossibleDrill } from '../../../src/operations/drill/run-drill';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { prepareRepair, runRepair } from '../../../src/operations/repair/run-repair';
 import { prepareAddition } from '../../../src/operations/scaling/add-nodes';
@@ -28,7 +29,7 @@ const move =
   (method: 'keyByKey' | 'atomic', slots: number): Act =>
   (app, t, operation) => {
     const [from, to] = [master(t, 0), master(t, 1)];
-    return moveSlots(app, t, [moveOf(from, to, firstSlots(from, slots))], method, operation);
+    return migrateSlots(app, t, [moveOf(from, to, firstSlots(from, slots))], method, operation);
   };
 
 async function killHead(app: Application, t: TopologySnapshot): Promise<TopologySnapshot> {
@@ -75,7 +76,7 @@ export const ACTS = {
     const [from, to] = [master(t, 0), master(t, 1)];
     const slots = firstSlots(from, 150);
     for (let i = 0; i < slots.length; i += 5) await leave(app.monitor, t.id, slots.slice(i, i + 5), from, to);
-    return undoMigration(app, (await app.monitor.askAll(t.id)) ?? t, operation);
+    return undoOpenMigration(app, (await app.monitor.askAll(t.id)) ?? t, operation);
   },
   'is recreated': (app, t, operation) =>
     repair(app, t, { kind: 'recreateWithVolume', nodes: [headOf(t).id] }, operation),
@@ -117,10 +118,10 @@ export const ACTS = {
     return runDrill(app, t, plan, { ...operation, report() {} });
   },
   'is restored from a backup': async (app, t, operation) => {
-    await createBackup(app, t, t.name, work());
+    await backUpTopology(app, t, t.name, work());
     const { saved } = await listBackups(await app.monitor.connect());
     const backup = saved.find(({ name }) => name === t.name);
     if (!backup) throw new Error('no backup');
-    return restoreBackup(app, backup, t, operation);
+    return restoreTopology(app, backup, t, operation);
   },
 } satisfies Record<string, Act>;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import type { Application } from '../../../src/app/application';
-import { removeTopology as removeInAnyCase } from '../../../src/app/create/create';
+import { tearDownTopology as removeInAnyCase } from '../../../src/app/create/create';
 import { blueprintNow } from '../../../src/app/export/export';
 import { TopologyLocks } from '../../../src/app/locks/topology-locks';
 import { growTopology, shrinkTopology } from '../../../src/app/scaling/scaling';

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createTopology } from '../../../src/app/create/create';
+import { setUpTopology } from '../../../src/app/create/create';
 import { startExercise } from '../../../src/app/exercise/exercise';
 import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
 import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
@@ -63,7 +63,7 @@ async function expectCalm(views: Recording, id: string, doing: string): Promise<
 
 async function create(shape: Shape, busyLoops = 0) {
   const { spec, views } = await prepare(shape, busyLoops);
-  const id = await createTopology(app, spec, undefined, work());
+  const id = await setUpTopology(app, spec, undefined, work());
   lab.adopt(id);
   await expectCalm(views, id, 'Being created');
   return { id, views };

@@ -1,10 +1,10 @@
 import { onTestFinished } from 'vitest';
 import { proposeApply } from '../../../src/app/apply/apply';
 import { changeRequest } from '../../../src/app/apply/requested-changes';
-import { createBackup, restoreBackup } from '../../../src/app/backup/backup';
+import { backUpTopology, restoreTopology } from '../../../src/app/backup/backup';
 import { failOver } from '../../../src/app/failover/failover';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { proposeReshard } from '../../../src/app/proposals/reshard';
+import { proposeReshard } from '../../../src/app/migration/migration';
 import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { existing } from '../../../src/domain/model/failure';
 import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
@@ -49,8 +49,8 @@ export function thisWindow(lab: AppFixture, id: string): Operator {
     rebalance: async () => proposeReshard(app, await now(), { how: 'rebalance' }).run(work()),
     apply: async (fields) =>
       (await proposeApply(app, await now(), changeRequest(fields), work())).run(work()),
-    backUp: async (name) => createBackup(app, await now(), name, work()),
-    restore: async (name) => restoreBackup(app, await backupOf(lab, name), await now(), work()),
+    backUp: async (name) => backUpTopology(app, await now(), name, work()),
+    restore: async (name) => restoreTopology(app, await backupOf(lab, name), await now(), work()),
   };
 }
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createTopology } from '../../../src/app/create/create';
+import { setUpTopology } from '../../../src/app/create/create';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { isAlarm } from '../../../src/domain/model/health/shown-state';
 import { countSlots } from '../../../src/domain/model/slot-ranges';
@@ -30,7 +30,7 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
   const spec = await lab.spec('cluster', 'redis:8.0', changes);
   const views = await recordViews(app, spec.name);
   onTestFinished(() => views.stop());
-  const id = await createTopology(app, spec, undefined, work());
+  const id = await setUpTopology(app, spec, undefined, work());
   lab.adopt(id);
   const settled = () => lab.see(id, 'settled', 60_000, ({ activities }) => !activities);
   await settled();

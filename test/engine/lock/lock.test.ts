@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { removeTopology } from '../../../src/app/create/create';
+import { tearDownTopology } from '../../../src/app/create/create';
 import { failOver } from '../../../src/app/failover/failover';
 import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
 import { runOperation } from '../../../src/app/run-operation';
@@ -80,11 +80,11 @@ test('who comes while an operation runs is told which, since when and where; fau
     actOnNodes(there, name, [{ node: replica, topology: otherFixture.get(t.id) }], work());
   expect(told(await failureOf(act('stop')))[0]).toBe(busy);
   for (const fault of ['pause', 'unpause', 'kill', 'start'] as const) await act(fault);
-  expect(told(await failureOf(removeTopology(there, t, work())))[0]).toBe(busy);
+  expect(told(await failureOf(tearDownTopology(there, t, work())))[0]).toBe(busy);
 
   end.resolve();
   await running;
-  await removeTopology(there, t, work());
+  await tearDownTopology(there, t, work());
   expect(await fixture.leftovers(t.id)).toEqual([]);
   expect(await listLeaseVolumes(await fixture.engine(), t.id)).toEqual([]);
 });
@@ -101,7 +101,7 @@ test('a window that dies in the middle of an operation locks nobody out', async 
   await failOver(here, t, replica.id, second);
   expect(performance.now() - began).toBeLessThan(15_000);
   if (process.platform === 'linux') expect(second.steps.join()).not.toContain('is still running');
-  await removeTopology(here, t, work());
+  await tearDownTopology(here, t, work());
 });
 
 test('who stood still in the middle of a failover while another took over does not go on with it', async () => {
@@ -118,5 +118,5 @@ test('who stood still in the middle of a failover while another took over does n
   expect(await first.over).toContain('another operation may have taken over');
   const now = await fixture.monitor.askAll(t.id);
   expect(now?.nodes.filter((n) => observedRole(n) === 'master').map((n) => n.id)).toEqual([b?.id]);
-  await removeTopology(here, t, work());
+  await tearDownTopology(here, t, work());
 });

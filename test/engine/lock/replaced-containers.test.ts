@@ -27,7 +27,7 @@ afterEach(() => hand.dispose(), 60_000);
 const REPAIRING = (topology: TopologySnapshot) => text('Repairing {0}', topology.name);
 
 function repairing<T>(act: (operation: OperationContext) => Promise<T>): Promise<T> {
-  return locks.hold(hand.monitor, hand.of('a'), REPAIRING(hand.of('a')), work(), act);
+  return locks.whileLocked(hand.monitor, hand.of('a'), REPAIRING(hand.of('a')), work(), act);
 }
 
 async function replace(operation: OperationContext): Promise<void> {
@@ -41,7 +41,13 @@ async function inNewWindow(container: string): Promise<string> {
   const monitor = hand.newLab();
   await hand.discover(monitor);
   const other = new TopologyLocks(() => 'the second window');
-  return other.hold(monitor, hand.of(container, monitor), text('Testing'), work(), async () => 'admitted');
+  return other.whileLocked(
+    monitor,
+    hand.of(container, monitor),
+    text('Testing'),
+    work(),
+    async () => 'admitted',
+  );
 }
 
 const containerId = (): string => hand.node('a').container?.id ?? '';

@@ -1,7 +1,6 @@
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { bringUp } from '../../../src/app/create/bring-up';
-import { secretsFor } from '../../../src/app/create/create';
 import { diagnoseTopology } from '../../../src/app/findings/diagnose';
 import { proposeNodeAction } from '../../../src/app/proposals/nodes';
 import { repairTopology } from '../../../src/app/repair/repair';
@@ -17,6 +16,7 @@ import { keysOf, observedRole } from '../../../src/domain/model/topology';
 import { nodeSpecs } from '../../../src/domain/topologies/create/plan-topology';
 import { NODE_CERTIFICATE } from '../../../src/domain/topologies/create/tls';
 import { createTopology } from '../../../src/operations/create/create-topology';
+import { secretsFor } from '../../../src/operations/create/new-secrets';
 import { runFailover } from '../../../src/operations/failover/run-failover';
 import { killNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeByLabel } from '../../../src/operations/removal/remove-topology';

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
-import { restoreBackup } from '../../../src/app/backup/backup';
-import { createTopology } from '../../../src/app/create/create';
+import { restoreTopology } from '../../../src/app/backup/backup';
+import { setUpTopology } from '../../../src/app/create/create';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { readTopology } from '../../../src/app/topologies';
 import { createApplication } from '../../../src/cli/application';
@@ -19,12 +19,12 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
   const isLast = (what: Text): boolean => render(what).includes(lastStep);
   if (job === 'create') {
     const step = (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL');
-    await createTopology(app, JSON.parse(subject), undefined, { signal: NEVER, step });
+    await setUpTopology(app, JSON.parse(subject), undefined, { signal: NEVER, step });
   } else {
     const topology = await readTopology(app, subject);
     const { saved } = await listBackups(await app.monitor.connect());
     let isThere = false;
-    await restoreBackup(app, selectBackup(saved, backup), topology, {
+    await restoreTopology(app, selectBackup(saved, backup), topology, {
       signal: NEVER,
       step(what) {
         isThere ||= isLast(what);

@@ -1,7 +1,6 @@
 import { expect, onTestFinished } from 'vitest';
-import { failOver } from '../../../src/app/failover/failover';
+import { failOver, proposeFailover } from '../../../src/app/failover/failover';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { proposeFailover } from '../../../src/app/proposals/failover';
 import { readLogTail } from '../../../src/docker/containers/logs';
 import { topologyHealth } from '../../../src/domain/model/health/topology-health';
 import { parseLog } from '../../../src/domain/model/logs/parse-log';

@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../src/app/application';
-import { planPossibleDrill, runDrill } from '../../../src/app/drill/drill';
+import { runDrill } from '../../../src/app/drill/drill';
 import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
 import { LABEL } from '../../../src/docker/labels';
 import { createVolume, listActivityVolumes } from '../../../src/docker/volumes/volumes';
@@ -11,6 +11,7 @@ import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
 import { render, type Text, text } from '../../../src/domain/model/text';
 import { observedRole } from '../../../src/domain/model/topology';
 import { applicationOn } from '../../../src/features';
+import { planPossibleDrill } from '../../../src/operations/drill/run-drill';
 import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
 import { removeTopology } from '../../../src/operations/removal/remove-topology';
 import { EngineRelay } from '../../fixtures/engine-relay';

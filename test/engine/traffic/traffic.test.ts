@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { proposeFailover } from '../../../src/app/proposals/failover';
-import { proposeReshard } from '../../../src/app/proposals/reshard';
+import { proposeFailover } from '../../../src/app/failover/failover';
+import { proposeReshard } from '../../../src/app/migration/migration';
 import { endAllTraffic } from '../../../src/app/traffic/running-traffic';
 import { proposeTraffic, type RunningTraffic, removeTraffic } from '../../../src/app/traffic/traffic';
 import { HOT_KEY } from '../../../src/domain/clients/traffic/sample-data';

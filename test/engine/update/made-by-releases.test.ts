@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
 import { proposeApply } from '../../../src/app/apply/apply';
-import { deleteBackups, restoreBackup } from '../../../src/app/backup/backup';
-import { removeTopology } from '../../../src/app/create/create';
+import { deleteBackups, restoreTopology } from '../../../src/app/backup/backup';
+import { tearDownTopology } from '../../../src/app/create/create';
 import { doExerciseStep } from '../../../src/app/exercise/exercise';
 import { selectBackup } from '../../../src/app/proposals/restore';
 import { readTopology } from '../../../src/app/topologies';
@@ -50,7 +50,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
     onTestFinished(async () => {
       await deleteBackups(fixture.monitor, await backups(), work());
       for (const topology of fixture.monitor.store.topologies.filter(isOurs))
-        await removeTopology(app, topology, work());
+        await tearDownTopology(app, topology, work());
       await app.close();
     }, 60_000);
 
@@ -86,7 +86,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
         Promise.all(owners.map((owner, k) => fixture.run(owner, command, 'bca'.charAt(k))));
       const values = ['value of b', 'value of c', 'value of a'];
       expect(await onKeys('GETDEL')).toEqual(values);
-      await restoreBackup(app, selectBackup(await backups(), name), topology, work());
+      await restoreTopology(app, selectBackup(await backups(), name), topology, work());
       expect(await onKeys('GET')).toEqual(values);
 
       await onKeys('DEL');
@@ -110,7 +110,7 @@ test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'
   const exerciseSpec = await fixture.spec('replication', 'redis:8.0');
   const read = () => readTopology(app, exerciseSpec.name);
   onTestFinished(async () => {
-    await removeTopology(app, await read(), work());
+    await tearDownTopology(app, await read(), work());
     await app.close();
   }, 60_000);
 

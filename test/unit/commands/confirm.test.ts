@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { proposeFailover } from '../../../src/app/proposals/failover';
+import { proposeFailover } from '../../../src/app/failover/failover';
 import { proposeRemoval } from '../../../src/app/proposals/topology';
 import { proposeNodeRemovals } from '../../../src/app/scaling/scaling';
 import { Cancelled } from '../../../src/domain/model/failure';

@@ -12,13 +12,13 @@ test('while another operation has the topology, a drill is left alone without a 
   context.monitor.store.setInterruptedDrills([
     { id: 'record', node, container: 'c', fault: 'kill', networks: [], keys: [] },
   ]);
-  const hold = vi.fn(async () => {
+  const whileLocked = vi.fn(async () => {
     throw new TopologyBusy(text('busy'));
   });
-  const busy = { ...context, locks: { hold } } as unknown as CommandContext;
+  const busy = { ...context, locks: { whileLocked } } as unknown as CommandContext;
   notices.length = 0;
   await undoInterruptedDrills(busy);
   await undoInterruptedDrills(busy);
-  expect(hold).toHaveBeenCalledTimes(2);
+  expect(whileLocked).toHaveBeenCalledTimes(2);
   expect(notices).toEqual([]);
 });

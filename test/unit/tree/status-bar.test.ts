@@ -75,7 +75,7 @@ test('it names the operation that this window is running, until it ends or somet
   const shop = named('shop', ...healthy);
   put(sessions.main, shop);
   const operation = { signal: new AbortController().signal, step: () => {} };
-  const held = locks.hold(
+  const held = locks.whileLocked(
     sessions.main.monitor,
     shop,
     text('Moving slots in {0}', 'shop'),

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { generatePassword } from '../../../src/app/create/create';
 import { OFFICIAL_IMAGES } from '../../../src/domain/model/images/official-images';
 import { passwordProblem, randomPassword } from '../../../src/domain/model/secrets';
 import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
@@ -14,6 +13,7 @@ import {
   withSize,
 } from '../../../src/domain/topologies/create/spec-summary';
 import { imageProblem, specProblems } from '../../../src/domain/topologies/create/validate-spec';
+import { generatePassword } from '../../../src/operations/create/new-secrets';
 import { firstDraft, namesInUse, withShape } from '../../../src/ui/wizard/draft';
 import { imageChoices, looksLikeServer, presentFirst } from '../../../src/ui/wizard/name-image';
 import { portProblem, withPort } from '../../../src/ui/wizard/options';

@@ -1,13 +1,10 @@
 import { env, StatusBarAlignment, window } from 'vscode';
 import { accessForPrograms } from '../../../app/programs/access';
-import {
-  assertEndpointPossible,
-  type DrilledEndpoint,
-  openEndpoint,
-} from '../../../app/programs/master-endpoint';
+import { assertEndpointPossible, openEndpoint } from '../../../app/programs/master-endpoint';
 import { type Address, hostPort } from '../../../domain/model/connection-info';
 import { NEVER } from '../../../domain/model/operation-context';
 import { text } from '../../../domain/model/text';
+import type { DrilledEndpoint } from '../../../operations/drill/endpoint-programs';
 import type { Command } from '../../command-context';
 import { t } from '../../localize';
 import type { CommandId } from '../command-ids';

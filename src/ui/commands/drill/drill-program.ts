@@ -1,11 +1,11 @@
 import { window } from 'vscode';
+import { proposeDrill } from '../../../app/drill/drill';
 import { drillProgram, type ProgramToDrill } from '../../../app/drill/drill-program';
 import { parseRequestUrl } from '../../../app/drill/request-load';
 import { accessForPrograms } from '../../../app/programs/access';
 import { shellCommandLabel } from '../../../app/programs/child-program';
 import { forwardNodes, isOnlyPublishedHere } from '../../../app/programs/forward-nodes';
 import { openEndpoint } from '../../../app/programs/master-endpoint';
-import { proposeDrill } from '../../../app/proposals/drill';
 import { connectionHint } from '../../../domain/clients/drill/connection-hint';
 import { Failure } from '../../../domain/model/failure';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';

@@ -1,7 +1,7 @@
 import { env, Uri, window } from 'vscode';
-import { planPossibleDrill, undoInterruptedDrill } from '../../../app/drill/drill';
+import { proposeDrill } from '../../../app/drill/drill';
+import { undoInterruptedDrill } from '../../../app/drill/interrupted-drills';
 import { TopologyBusy } from '../../../app/locks/topology-locks';
-import { proposeDrill } from '../../../app/proposals/drill';
 import { type Document, markdownText } from '../../../app/reports/document';
 import { drillDocument, programsDocument } from '../../../app/reports/operation-reports';
 import type { DrillPlan } from '../../../domain/clients/drill/plan-drill';
@@ -13,6 +13,7 @@ import { FAULTS } from '../../../domain/model/observed/drill-report';
 import { NEVER } from '../../../domain/model/operation-context';
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
 import { render, type Text, text } from '../../../domain/model/text';
+import { planPossibleDrill } from '../../../operations/drill/run-drill';
 import type { Command, CommandContext } from '../../command-context';
 import { failureSentence, localize, t } from '../../localize';
 import { isSelected } from '../../tree/selection';

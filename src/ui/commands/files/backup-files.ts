@@ -1,10 +1,11 @@
 import { basename, dirname } from 'node:path';
 import { type Uri, window } from 'vscode';
-import { appendOnlyBeside, exportBackup } from '../../../app/backup/backup';
 import { proposeImport } from '../../../app/proposals/restore';
 import { Cancelled, Failure } from '../../../domain/model/failure';
 import { text } from '../../../domain/model/text';
 import { exportFolderName } from '../../../domain/topologies/backup/backup';
+import { appendOnlyBeside } from '../../../operations/backup/data-sources';
+import { exportBackup } from '../../../operations/backup/export-backup';
 import type { Command } from '../../command-context';
 import { localize, t } from '../../localize';
 import { backupIdsOf } from '../../tree/top-rows';

@@ -1,5 +1,5 @@
 import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
-import { createBackup, deleteBackups } from '../../../app/backup/backup';
+import { backUpTopology, deleteBackups } from '../../../app/backup/backup';
 import type { Proposal } from '../../../app/proposals/proposal';
 import { proposeRestore, proposeRestoreAsNew } from '../../../app/proposals/restore';
 import { type BackupList, listBackups } from '../../../docker/volumes/volumes';
@@ -51,7 +51,7 @@ export const saveDataCommand: Command = async (from, args) => {
   });
   const title = t('Backing up the data of {0}', topology.name);
   const what = await withNotificationProgress(log, title, true, (operation) =>
-    createBackup(context, topology, name, operation),
+    backUpTopology(context, topology, name, operation),
   );
   tellResult(context, topology.id, what);
   await monitor.relistAfterwards();

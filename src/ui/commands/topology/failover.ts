@@ -1,6 +1,5 @@
 import { nextStartAfter } from '../../../app/compose/next-start';
-import { failoverOutcome } from '../../../app/failover/failover';
-import { proposeFailover, proposePromotion } from '../../../app/proposals/failover';
+import { failoverOutcome, proposeFailover, proposePromotion } from '../../../app/failover/failover';
 import { possibleAdditions } from '../../../domain/model/capabilities';
 import { Failure } from '../../../domain/model/failure';
 import { formatBytes } from '../../../domain/model/format';

@@ -1,5 +1,10 @@
-import { finishMigration, undoMigration } from '../../../app/migration/migration';
-import { proposeMoves, proposeReshard, type Resharded } from '../../../app/proposals/reshard';
+import {
+  finishOpenMigration,
+  proposeMoves,
+  proposeReshard,
+  type Resharded,
+  undoOpenMigration,
+} from '../../../app/migration/migration';
 import { Failure } from '../../../domain/model/failure';
 import type { OperationContext } from '../../../domain/model/operation-context';
 import type { Move } from '../../../domain/model/slots/move';
@@ -65,7 +70,7 @@ export const finishMigrationCommand: Command = async (from, args) => {
   const which = text('Select a cluster to finish its migration');
   const { context, topology } = await pickTopology(from, args, which, 'unfinished');
   await showMigration(context, topology, t('Finishing the migration in {0}', topology.name), (operation) =>
-    finishMigration(context, topology, operation),
+    finishOpenMigration(context, topology, operation),
   );
 };
 
@@ -74,7 +79,7 @@ export const undoMigrationCommand: Command = async (from, args) => {
   const which = text('Select a cluster to undo its migration');
   const { context, topology } = await pickTopology(from, args, which, 'unfinished');
   await showMigration(context, topology, t('Undoing the migration in {0}', topology.name), (operation) =>
-    undoMigration(context, topology, operation),
+    undoOpenMigration(context, topology, operation),
   );
 };
 

@@ -1,4 +1,4 @@
-import { finishMigration } from '../../../app/migration/migration';
+import { finishOpenMigration } from '../../../app/migration/migration';
 import { Cancelled, Failure } from '../../../domain/model/failure';
 import { withoutClaim } from '../../../domain/model/partly-done';
 import { openSlots } from '../../../domain/model/slots/slot-owners';
@@ -45,7 +45,7 @@ async function closeSlots(context: CommandContext, topologyId: string): Promise<
   if (openSlots(topology).length === 0) return;
   const title = t('Finishing the migration in {0}', topology.name);
   const { outcome, remarks } = await runWithProgress(context, title, (operation) =>
-    finishMigration(context, topology, operation),
+    finishOpenMigration(context, topology, operation),
   );
   for (const remark of remarks) context.notify(remark);
   if (outcome === 'cancelled') throw new Cancelled();

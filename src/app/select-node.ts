@@ -1,5 +1,5 @@
 import { Failure } from '../domain/model/failure';
-import { isRoleName } from '../domain/model/node-names';
+import { isRoleName, namesOf } from '../domain/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { text } from '../domain/model/text';
 import { findNodeByName, hasContainer, isPaused, observedRole } from '../domain/model/topology';
@@ -17,7 +17,7 @@ export function selectNode(topology: TopologySnapshot, wanted?: string): NodeSna
   const found = topology.nodes.find((node) => observedRole(node) === role);
   if (found) return found;
   throw new Failure(text('No {0} of {1} is responding', role, topology.name), {
-    why: `known: ${topology.nodes.map(({ name }) => name).join(', ') || 'none'}`,
+    why: `known: ${namesOf(topology.nodes) || 'none'}`,
   });
 }
 

@@ -1,5 +1,5 @@
 import { Failure } from '../domain/model/failure';
-import { nodesNamed } from '../domain/model/node-names';
+import { namesOf, nodesNamed } from '../domain/model/node-names';
 import type { InterruptedDrill } from '../domain/model/observed/interrupted-drill';
 import type { OperationContext } from '../domain/model/operation-context';
 import type { TopologySnapshot } from '../domain/model/snapshot';
@@ -84,7 +84,7 @@ export class NodeInsteadOfTopology extends Failure {
     wanted: string,
     readonly homes: readonly [Home, ...Home[]],
   ) {
-    const names = homes.map(({ name }) => name).join(', ');
+    const names = namesOf(homes);
     super(homes[1] ? text('The name {0} is ambiguous', wanted) : text('There is no topology {0}', wanted), {
       next: homes[1]
         ? text('These topologies have a node of that name: {0}', names)
@@ -159,7 +159,7 @@ export function unknownTopology(sessions: Application['sessions'], wanted: strin
   return (
     (home || !state ? nodeInstead(sessions, wanted) : undefined) ??
     new Failure(text('There is no topology {0}', wanted), {
-      why: `known: ${all.map(({ name }) => name).join(', ') || 'none'}`,
+      why: `known: ${namesOf(all) || 'none'}`,
       next: unfinishedDiscovery(sessions),
     })
   );

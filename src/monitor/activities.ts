@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { creating } from '../domain/model/health/effects';
+import { namesOf } from '../domain/model/node-names';
 import type { Activity, Effects, TopologySnapshot } from '../domain/model/snapshot';
 import { type Text, text } from '../domain/model/text';
 
@@ -57,7 +58,7 @@ export class Activities {
     const joined = before?.joining?.filter(({ id }) => after.nodes.some((node) => node.id === id)) ?? [];
     if (joined.length === 0) return;
     this.#settle(after.id, {
-      doing: text('Adding {0}', joined.map(({ name }) => name).join(', ')),
+      doing: text('Adding {0}', namesOf(joined)),
       effects: { starts: joined.map(({ id }) => id) },
       since: Date.now(),
     });

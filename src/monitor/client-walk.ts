@@ -7,8 +7,9 @@ import {
   sentinelRedirections,
 } from '../domain/diagnosis/client-access/client-route';
 import { judgeAccess } from '../domain/diagnosis/client-access/judge-access';
-import { type Place, placeName } from '../domain/model/addresses/server-url';
+import type { Place } from '../domain/model/addresses/server-url';
 import { isStopped } from '../domain/model/capabilities';
+import { hostPort } from '../domain/model/connection-info';
 import { isBeingWired } from '../domain/model/exercise-steps';
 import { errorMessage } from '../domain/model/failure';
 import type { Arrival, ClientAccess } from '../domain/model/observed/client-access';
@@ -16,6 +17,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import { text } from '../domain/model/text';
 import { hostOf } from '../domain/model/topology';
 import { getOrCreate } from '../domain/model/util/cache';
+import { distinctBy } from '../domain/model/util/group-by';
 import { directRoutes } from '../redis/dial';
 import { identify } from '../redis/identify';
 import type { TopologySource } from './topology-source';
@@ -44,7 +46,7 @@ export async function walkAsClient(
   // The given address may be that of a balancer, which stands for no single node.
   const entries = origin !== 'address' ? all : given.length > 0 ? given : answering;
   const arrivals = new Map<string, Promise<Arrival>>();
-  const keyOf = ({ place, node }: Stop): string => `${placeName(place)} ${node?.id}`;
+  const keyOf = ({ place, node }: Stop): string => `${hostPort(place)} ${node?.id}`;
   const visit = async <S extends Stop>(stop: S): Promise<S & Arrival> => ({
     ...stop,
     ...(await getOrCreate(arrivals, keyOf(stop), () => arrive(source, stop, entries[0]?.node ?? nodes[0]))),
@@ -60,9 +62,7 @@ export async function walkAsClient(
   const replies = await Promise.allSettled(asked.map((entry) => redirectionsBy(source, entry, topology)));
   const distinctIn = (some: typeof replies): Redirection[] => {
     const stops = some.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
-    return [
-      ...new Map(stops.map((stop) => [`${stop.role} ${stop.isOwnWord} ${keyOf(stop)}`, stop])).values(),
-    ];
+    return distinctBy(stops, (stop) => `${stop.role} ${stop.isOwnWord} ${keyOf(stop)}`);
   };
   const told = distinctIn(replies);
   const here = distinctIn(replies.slice(0, asked.filter((entry) => !beyond.includes(entry)).length));
@@ -104,7 +104,7 @@ async function redirectionsBy(
   return clusterRedirections(await connection.run(['CLUSTER', 'SLOTS']), entry, topology);
 }
 
-const isSame = (a: Place | undefined, b: Place): boolean => a !== undefined && placeName(a) === placeName(b);
+const isSame = (a: Place | undefined, b: Place): boolean => a !== undefined && hostPort(a) === hostPort(b);
 
 /** @param sibling a node whose TLS settings will do for one that we do not know */
 async function arrive(

@@ -7,7 +7,7 @@ import { type Login, loginAs, ownLogin, type Secrets } from '../domain/model/sec
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
 import type { UserName } from '../domain/model/spec';
 import { text } from '../domain/model/text';
-import { containerOf, hasContainer } from '../domain/model/topology';
+import { containerOf, dataNodes, hasContainer } from '../domain/model/topology';
 import { getOrCreate } from '../domain/model/util/cache';
 import { readUsersFile, USERS_FILE } from '../domain/topologies/create/acl';
 import { rememberPasswords } from '../known-passwords';
@@ -57,7 +57,7 @@ export class Credentials {
     const engine = await this.#options.connect();
     if (!topology) return undefined;
     if (topology.origin !== 'discovered') return loginAs(await this.secretsOf(topologyId), user);
-    for (const node of topology.nodes.filter((n) => n.intended !== 'sentinel')) {
+    for (const node of dataNodes(topology)) {
       const login = await this.loginFor(engine, node, topology);
       if (login) return login;
     }

@@ -6,13 +6,19 @@ import { type ConsoleEntry, hasWorked } from '../domain/console/entry';
 import { maskLine, maskReply } from '../domain/console/hide-passwords';
 import { printReply } from '../domain/console/print-reply';
 import { type EvidenceId, REPLICATION_FIELDS } from '../domain/model/exercise/evidence';
-import { mastersOf, sentinelNodes } from '../domain/model/exercise/nodes';
 import { MASTER_NAME } from '../domain/model/exercise-steps';
 import { existing } from '../domain/model/failure';
 import { decode } from '../domain/model/parse/typed-command';
 import { keySlot } from '../domain/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../domain/model/snapshot';
-import { containerOf, dataNodes, observedRole, ownSlots } from '../domain/model/topology';
+import {
+  containerOf,
+  dataNodes,
+  mastersOf,
+  observedRole,
+  ownSlots,
+  sentinelNodes,
+} from '../domain/model/topology';
 import { ConsoleConnection } from '../redis/console-connection';
 import { timeLimits } from '../time-limits';
 import type { Monitor } from './transcript';

@@ -1,4 +1,5 @@
 import { Failure } from '../domain/model/failure';
+import { namesOf } from '../domain/model/node-names';
 import { text } from '../domain/model/text';
 import { scaled } from '../time-limits';
 import type { EngineSession, EngineSessions, TopologyLocation } from './engine-sessions';
@@ -8,7 +9,7 @@ export function findSession({ all }: EngineSessions, name: string): EngineSessio
   const found = all.find((session) => session.asked === name) ?? all.find((session) => session.name === name);
   if (found) return found;
   throw new Failure(text('The engine {0} is not one of the known Docker engines', name), {
-    why: `known: ${all.map((session) => session.name).join(', ')}`,
+    why: `known: ${namesOf(all)}`,
   });
 }
 

@@ -1,6 +1,7 @@
 import { SENDER_KEY, type Traffic, trafficOfSender } from '../domain/clients/traffic/sample-traffic';
 import { CommandRate, programCalls } from '../domain/model/health/command-rate';
 import { isInternal, isUndecided, parseClientList } from '../domain/model/parse/client-list';
+import { includesSlot } from '../domain/model/slot-ranges';
 import { keySlot } from '../domain/model/slots/key-slot';
 import type { ClusterView, ServerFacts } from '../domain/model/snapshot';
 import { type Reply, ServerError } from './reply';
@@ -131,5 +132,5 @@ function mayHoldSenderKey({ info, server, cluster }: Poll): boolean {
   if (!cluster) return true;
   if (cluster.state !== 'ok' || cluster.open.some(({ slot }) => slot === SENDER_SLOT)) return false;
   const slots = cluster.peers.find(({ id }) => id === cluster.myId)?.slots ?? [];
-  return slots.some(([first, last]) => first <= SENDER_SLOT && SENDER_SLOT <= last);
+  return includesSlot(slots, SENDER_SLOT);
 }

@@ -5,8 +5,8 @@ import type { TutorialServer } from '../../src/domain/console/paste/match-server
 import { missingReplicas } from '../../src/domain/console/paste/missing-replicas';
 import type { LeftOutLine } from '../../src/domain/console/paste/paste';
 import type { PlannedCommand } from '../../src/domain/console/paste/plan-paste';
-import { sentinelNodes } from '../../src/domain/model/exercise/nodes';
 import { maskSecrets } from '../../src/domain/model/mask';
+import { sentinelNodes } from '../../src/domain/model/topology';
 import { joinNames, localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';

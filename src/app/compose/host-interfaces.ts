@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os';
 import type { Engine } from '../../docker/engine';
 import { listGateways } from '../../docker/networks/networks';
 import type { HostInterface } from '../../domain/compose/checks/check-context';
+import { distinctBy } from '../../domain/model/util/group-by';
 
 export const ownInterfaces = (): HostInterface[] =>
   Object.values(networkInterfaces()).flatMap(
@@ -15,5 +16,5 @@ export const ownInterfaces = (): HostInterface[] =>
  */
 export async function hostInterfacesOf(engine: Engine): Promise<HostInterface[]> {
   const all = [...ownInterfaces(), ...(await listGateways(engine))];
-  return [...new Map(all.map((one) => [one.address, one])).values()];
+  return distinctBy(all, (one) => one.address);
 }

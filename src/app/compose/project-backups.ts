@@ -1,4 +1,5 @@
 /** Backs up the servers of a Compose project, whether they run, are stopped, or have left only their files. */
+
 import { posix } from 'node:path';
 import { listAllContainers } from '../../docker/containers/containers';
 import { attachContainer } from '../../docker/containers/helper-container';
@@ -15,6 +16,7 @@ import { hasUnknownModule } from '../../domain/model/parse/beside-keys';
 import type { Login } from '../../domain/model/secrets';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
+import { isLocked } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { groupBy } from '../../domain/model/util/group-by';
 import { nameBeforeRestore, totalKeys } from '../../domain/topologies/backup/backup';
@@ -291,9 +293,6 @@ async function hasData(server: Server): Promise<boolean> {
   if (sum(keyCounts(info).values()) > 0 || hasUnknownModule(info)) return true;
   return (await librariesOf(server)).size > 0 || (await indexesOf(server)).length > 0;
 }
-
-const isLocked = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'unreachable' && answer.reason === 'auth';
 
 function silence(name: string, node: NodeSnapshot | undefined): Failure {
   if (!node) return new Failure(text('{0} runs a server that discovery has not found', name));

@@ -20,6 +20,7 @@ import { isSame, type Member, readSetup, type Setup, type SetupSources } from '.
 import { startOptions } from '../../domain/compose/start-options';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
+import { namesOf } from '../../domain/model/node-names';
 import type { Examination } from '../../domain/model/rules/examination';
 import { type Text, text } from '../../domain/model/text';
 import { passwordFingerprint } from '../../redis/query-access';
@@ -86,12 +87,7 @@ export async function readNextStart(
   const unlisted = services.filter((service) => !printed.some((one) => isSame(one, service)));
   const gaps =
     live.isConfirmed && unlisted.length > 0
-      ? [
-          text(
-            'whether Compose reads {0} the same way (it does not list that)',
-            unlisted.map(({ name }) => name).join(', '),
-          ),
-        ]
+      ? [text('whether Compose reads {0} the same way (it does not list that)', namesOf(unlisted))]
       : [];
   const completed = <T extends Patch['result']>(result: T, setup: Setup): T => {
     const neededOptions = [...setup.projects.flatMap((one) => startOptions(one, containers)), ...builds];

@@ -9,9 +9,9 @@ import { exec } from '../../docker/exec/exec';
 import type { RunFacts } from '../../domain/compose/checks/check-context';
 import type { Log } from '../../domain/model/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { hasContainer } from '../../domain/model/topology';
+import { hasContainer, runIdOf } from '../../domain/model/topology';
 import { orLogged } from '../../domain/model/util/or-logged';
-import { recordedLines, runIdOf } from '../repair/repair-record';
+import { recordedLines } from '../repair/repair-record';
 
 /** By node id, for the servers that respond. */
 export async function readRunFacts(

@@ -1,5 +1,6 @@
 import { Cancelled, existing, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { maskSecrets } from '../../domain/model/mask';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Login } from '../../domain/model/secrets';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
@@ -120,7 +121,7 @@ export class PodTopologies {
       wanted === undefined
         ? all.length === 1 && all[0]
         : (all.find(({ id, name }) => id === wanted || name === wanted) ?? this.#around(wanted));
-    const names = all.map(({ name }) => name).join(', ');
+    const names = namesOf(all);
     if (!found)
       throw wanted === undefined
         ? new Failure(text('There are several topologies. Name one: {0}', names))

@@ -1,3 +1,4 @@
+import { namesOf } from '../../domain/model/node-names';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf } from '../../domain/model/topology';
@@ -54,7 +55,7 @@ export function sharedContainerWarnings(
 ): Text[] {
   const all = store.topologies.flatMap((topology) => topology.nodes);
   return sharedContainers(nodes, all).map((servers) =>
-    describe(containerOf(servers[0]).name, servers.map(({ name }) => name).join(', ')),
+    describe(containerOf(servers[0]).name, namesOf(servers)),
   );
 }
 

@@ -1,4 +1,5 @@
 /** A run of the linter as JSON, for the command line and for assistants. */
+
 import { isAbsolute, relative, sep } from 'node:path';
 import { costsOf, losesKeys } from '../../domain/compose/lint/cautions';
 import type { LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
@@ -7,6 +8,7 @@ import { UnreadableFile } from '../../domain/compose/read/limits';
 import type { LintRule } from '../../domain/compose/rules';
 import { Failure, failureSentence } from '../../domain/model/failure';
 import { render, type Text, type Translate } from '../../domain/model/text';
+import { distinctBy } from '../../domain/model/util/group-by';
 import type { Unreadable } from './find-projects';
 import type { FixOutcome, LintRun } from './lint-run';
 
@@ -150,7 +152,7 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
   return {
     projects,
     // If two projects use the same broken base.yml, both fail with the same error, which is listed once.
-    unreadable: [...new Map(unreadable.map((one) => [JSON.stringify(one), one])).values()],
+    unreadable: distinctBy(unreadable, (one) => JSON.stringify(one)),
     notChecked: [
       ...run.fragments.map(
         (file) =>

@@ -4,8 +4,8 @@ import { putFiles, readPlainFile } from '../../docker/files/files';
 import { plannedSettings } from '../../domain/diagnosis/repair/planned-settings';
 import type { RepairPlan } from '../../domain/diagnosis/repair/repair-plan';
 import type { Log } from '../../domain/model/log';
-import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { hasContainer } from '../../domain/model/topology';
+import type { TopologySnapshot } from '../../domain/model/snapshot';
+import { hasContainer, runIdOf } from '../../domain/model/topology';
 import { orLogged } from '../../domain/model/util/or-logged';
 
 /**
@@ -13,9 +13,6 @@ import { orLogged } from '../../domain/model/util/or-logged';
  * so that it is removed with the container, and has no values.
  */
 const REPAIRS_FILE = '.topology-lab-repairs';
-
-export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
-  'server' in answer ? answer.server.runId : undefined;
 
 export async function recordedLines(engine: Engine, containerId: string): Promise<string[]> {
   const file = await readPlainFile(engine, containerId, `/${REPAIRS_FILE}`);

@@ -1,5 +1,6 @@
 import { Failure, type FailureAction } from '../../domain/model/failure';
 import { maskArguments, maskSecrets } from '../../domain/model/mask';
+import { namesOf } from '../../domain/model/node-names';
 import { shellWord } from '../../domain/model/quoting';
 import { type Text, text } from '../../domain/model/text';
 import { forExample, repeatedOptions } from '../options';
@@ -33,8 +34,6 @@ export function commandWords(args: readonly string[]): string {
 
 type Named = readonly { readonly name: string }[];
 
-export const theMasters = (masters: Named): Text =>
-  text('The masters are {0}.', masters.map(({ name }) => name).join(', '));
+export const theMasters = (masters: Named): Text => text('The masters are {0}.', namesOf(masters));
 
-export const theNodes = (nodes: Named): Text =>
-  text('The nodes are {0}.', nodes.map(({ name }) => name).join(', '));
+export const theNodes = (nodes: Named): Text => text('The nodes are {0}.', namesOf(nodes));

@@ -1,7 +1,7 @@
 import { areMoves } from '../../domain/model/slots/move';
 import type { Activity, Effects } from '../../domain/model/snapshot';
 import { isText } from '../../domain/model/text';
-import { isRecord, parseJson } from '../../domain/model/util/json';
+import { isRecord, isStrings, parseJson } from '../../domain/model/util/json';
 
 /** What the holder of a lease says about its operation, so that the views of other windows can explain its symptoms. */
 export interface Announcement extends Pick<Activity, 'doing' | 'effects'> {
@@ -10,15 +10,12 @@ export interface Announcement extends Pick<Activity, 'doing' | 'effects'> {
   readonly origin: string;
 }
 
-const areIds = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((id) => typeof id === 'string');
-
 const IS_VALID: Readonly<Record<keyof Effects, (value: unknown) => boolean>> = {
-  starts: areIds,
-  stops: areIds,
-  switches: areIds,
-  resets: areIds,
-  loads: areIds,
+  starts: isStrings,
+  stops: isStrings,
+  switches: isStrings,
+  resets: isStrings,
+  loads: isStrings,
   removesAll: (value) => typeof value === 'boolean',
   slots: (slots) => areMoves([{ from: '', to: '', slots }]),
 };

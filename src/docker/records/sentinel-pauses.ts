@@ -2,7 +2,7 @@
 
 import type { SentinelPause } from '../../domain/model/observed/sentinel-pause';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { isRecord, parseJson } from '../../domain/model/util/json';
+import { isRecord, isStrings, parseJson } from '../../domain/model/util/json';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
 import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
@@ -41,11 +41,8 @@ export async function readSentinelPauses(
     .filter(({ sentinels }) => nodes.some(({ container }) => container && sentinels.includes(container.id)));
 }
 
-const areStrings = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((one) => typeof one === 'string');
-
 /** Anyone can write labels. */
 const isSentinelPause = (value: unknown): value is SentinelPause =>
   isRecord(value) &&
   value.kind === 'pause' &&
-  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(areStrings);
+  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(isStrings);

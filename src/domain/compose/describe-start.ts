@@ -1,4 +1,5 @@
 /** The next start in words, for every front end. */
+import { namesOf } from '../model/node-names';
 import { joinTexts, type Text, text } from '../model/text';
 import type { NextStart, NextStep, Patch, StartProblem } from './next-start';
 
@@ -15,7 +16,7 @@ export function startCaveat(next: NextStart | undefined): Text | undefined {
 export const placesOf = ({ places }: StartProblem): string =>
   places.map(({ name, line }) => `${name}:${line}`).join(', ');
 
-export const fileNames = ({ files }: Patch): string => files.map(({ name }) => name).join(', ');
+export const fileNames = ({ files }: Patch): string => namesOf(files);
 
 export const WITHOUT_COMPOSE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',

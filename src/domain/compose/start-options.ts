@@ -1,3 +1,4 @@
+import { namesOf } from '../model/node-names';
 import { type Text, text } from '../model/text';
 import { isEnabled, type Project, type Service } from './read/project';
 import type { ProjectContainer } from './setup';
@@ -15,9 +16,7 @@ export function startOptions(
   );
   const flags = profiles.map((profile) => `--profile ${profile}`).join(' ');
   return [
-    ...(optional.length > 0
-      ? [text('{0} would start only with “{1}”.', optional.map(({ name }) => name).join(', '), flags)]
-      : []),
+    ...(optional.length > 0 ? [text('{0} would start only with “{1}”.', namesOf(optional), flags)] : []),
     ...services
       .filter((service) => countOf(service) > service.scale)
       .map((service) =>

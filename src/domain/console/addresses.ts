@@ -2,7 +2,8 @@ import { isLocalhost } from '../model/addresses/addresses';
 import { isCommand } from '../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { hostOf, nodeAt, selfPeer } from '../model/topology';
+import { hostOf, nodeAt, peersOf, selfPeer } from '../model/topology';
+import { only } from '../model/util/group-by';
 import { subcommands } from './command-line';
 import { toAscii } from './full-width';
 
@@ -27,8 +28,6 @@ export function idAt(words: readonly string[]): number | undefined {
 
 export const nodeWithId = ({ nodes }: TopologySnapshot, id: string | undefined): NodeSnapshot | undefined =>
   id === undefined ? undefined : nodes.find((node) => selfPeer(node)?.id === id);
-
-const only = <T>(found: readonly T[]): T | undefined => (found.length === 1 ? found[0] : undefined);
 
 /** The node that a name, a host, a port or `host:port` most likely stands for. */
 export function meantNode(
@@ -81,7 +80,7 @@ export function redirectionIn(
 ): Redirection | undefined {
   const [, kind, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error) ?? [];
   if (kind !== 'MOVED' && kind !== 'ASK') return undefined;
-  const peers = from.answer.kind === 'data' ? (from.answer.cluster?.peers ?? []) : [];
+  const peers = peersOf(from);
   const peer = only(
     peers.filter((one) => one.port === Number(port) && ['', '?', one.ip, one.hostname].includes(host)),
   );

@@ -1,3 +1,5 @@
+import { itemsIn } from '../model/util/json';
+
 /** A command or subcommand, as its server describes it. */
 export interface ListedCommand {
   /** In capitals, such as `CLUSTER MEET`. */
@@ -10,24 +12,22 @@ export interface ListedCommand {
   readonly hasKeys: boolean;
 }
 
-const listOf = (reply: unknown): unknown[] => (Array.isArray(reply) ? reply : []);
-
 const pairsOf = (reply: unknown): Map<unknown, unknown> =>
-  new Map(listOf(reply).flatMap((name, i, all) => (i % 2 === 0 ? [[name, all[i + 1]] as const] : [])));
+  new Map(itemsIn(reply).flatMap((name, i, all) => (i % 2 === 0 ? [[name, all[i + 1]] as const] : [])));
 
 /** Reads the replies to COMMAND and COMMAND DOCS, either of which may be an error. */
 export function parseCommandList(commands: unknown, docs: unknown): ListedCommand[] {
   const documented = pairsOf(docs);
-  return listOf(commands)
+  return itemsIn(commands)
     .flatMap((row) => {
-      const [name, arity, flags, firstKey, , , , , , subcommands] = listOf(row);
+      const [name, arity, flags, firstKey, , , , , , subcommands] = itemsIn(row);
       const doc = pairsOf(documented.get(name));
       const command: ListedCommand = {
         name: String(name).replace('|', ' ').toUpperCase(),
-        syntax: doc.size > 0 ? listOf(doc.get('arguments')).map(syntaxOf).join(' ') : undefined,
+        syntax: doc.size > 0 ? itemsIn(doc.get('arguments')).map(syntaxOf).join(' ') : undefined,
         arity: Number(arity),
-        isReadOnly: listOf(flags).includes('readonly'),
-        hasKeys: Number(firstKey) > 0 || listOf(flags).includes('movablekeys'),
+        isReadOnly: itemsIn(flags).includes('readonly'),
+        hasKeys: Number(firstKey) > 0 || itemsIn(flags).includes('movablekeys'),
       };
       return [command, ...parseCommandList(subcommands, doc.get('subcommands'))];
     })
@@ -38,8 +38,8 @@ function syntaxOf(argument: unknown): string {
   const fields = pairsOf(argument);
   const type = fields.get('type');
   const token = fields.get('token');
-  const flags = listOf(fields.get('flags'));
-  const parts = listOf(fields.get('arguments')).map(syntaxOf);
+  const flags = itemsIn(fields.get('flags'));
+  const parts = itemsIn(fields.get('arguments')).map(syntaxOf);
   const name = type === 'pure-token' ? '' : (fields.get('display_text') ?? fields.get('name'));
   const value = parts.length > 0 ? parts.join(type === 'oneof' ? '|' : ' ') : name;
   const once = [token, value].filter(Boolean).join(' ');

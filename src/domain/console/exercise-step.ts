@@ -1,33 +1,28 @@
 import { capabilities } from '../model/capabilities';
 import { hasOwnKey } from '../model/exercise/copied-keys';
-import {
-  CLUSTER_MASTERS,
-  MIN_SLOTS,
-  mastersOf,
-  replicasOf,
-  SENTINEL_SETTINGS,
-  sentinelNodes,
-  viewsOf,
-} from '../model/exercise/nodes';
+import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
 import { isReached } from '../model/exercise/progress';
 import { failedMaster, isShort } from '../model/exercise/sentinel-goals';
 import type { StepId } from '../model/exercise-steps';
 import { MASTER_NAME } from '../model/exercise-steps';
 import { isBeingDemoted } from '../model/health/node-health';
-import { countSlots, type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
+import { countSlots, includesSlot, type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
 import { slotOwners } from '../model/slots/slot-owners';
-import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import {
   dataNodes,
   isAt,
   keysOf,
   knows,
   masterOf,
+  mastersOf,
   observedRole,
   ownSlots,
+  peersOf,
   rightfulMaster,
   selfPeer,
+  sentinelNodes,
   votingMasters,
 } from '../model/topology';
 import { allotSlots } from '../topologies/create/cluster-config';
@@ -124,9 +119,6 @@ const meet: Stage = ({ nodes: [first, ...others] }) =>
         .map((node) => send(first, 'CLUSTER', 'MEET', nodeRef(node).ip, node.port))
     : [];
 
-const peersOf = ({ answer }: NodeSnapshot): readonly ClusterPeer[] =>
-  answer.kind === 'data' ? (answer.cluster?.peers ?? []) : [];
-
 /** Keys would stay behind, out of reach, on a master that gives up their slots. */
 const emptied = (master: NodeSnapshot): StepAction[] =>
   keysOf(master) > 0 ? [send(master, 'FLUSHALL')] : [];
@@ -213,7 +205,7 @@ const assignSlots: Stage = (snapshot) =>
 function keyIn(ranges: readonly SlotRange[]): string {
   for (let n = 1; ; n++) {
     const slot = keySlot(`user:${n}`);
-    if (ranges.some(([first, last]) => first <= slot && slot <= last)) return `user:${n}`;
+    if (includesSlot(ranges, slot)) return `user:${n}`;
   }
 }
 

@@ -1,18 +1,22 @@
 import { isLocalhost } from '../model/addresses/addresses';
-import { SENTINEL_SETTINGS, sentinelNodes, viewsOf } from '../model/exercise/nodes';
+import { SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
 import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { isInLoop } from '../model/health/replica-chains';
 import { hasOption, isCommand } from '../model/parse/typed-command';
+import { majorityOf } from '../model/sizes';
 import { SLOT_COUNT } from '../model/slot-ranges';
 import type { NodeSnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import {
   knows,
   masterOf,
+  mastersOf,
   nodeAt,
   observedRole,
   ownSlots,
+  peersOf,
   rootMaster,
+  sentinelNodes,
   sentinelsMaster,
 } from '../model/topology';
 import { addressWords, nodeWithId, wrongAddress } from './addresses';
@@ -72,7 +76,7 @@ export function awaitsGossip({ words, node, topology }: Typed): boolean {
       topology.nodes.some((other) => other !== one && knows(other, one));
     return master !== undefined && !knows(node, master) && isIntroduced(node) && isIntroduced(master);
   }
-  const masters = topology.nodes.filter((one) => observedRole(one) === 'master');
+  const masters = mastersOf(topology);
   const claimed = masters.flatMap(ownSlots).reduce((sum, [first, last]) => sum + last - first + 1, 0);
   return (
     claimed === SLOT_COUNT &&
@@ -116,7 +120,7 @@ const meet: FollowUp = (now) => {
   const host = words[2] ?? '';
   const port = Number(words[3]);
   const other = nodeAt(topology, host, port);
-  const peers = node.answer.kind === 'data' ? (node.answer.cluster?.peers ?? []) : [];
+  const peers = peersOf(node);
   const isListed = peers.some(
     (peer) =>
       peer.ip === host && peer.port === port && !peer.flags.some((flag) => /^(handshake|myself)$/.test(flag)),
@@ -253,7 +257,7 @@ const monitor: FollowUp = (now) => {
   const remove = joinWords(['SENTINEL', 'REMOVE', name]);
   const wanted = currentStep(topology) ? MASTER_NAME : name;
   const count = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);
-  const reachable = view.quorum > count ? Math.floor(count / 2) + 1 : view.quorum;
+  const reachable = view.quorum > count ? majorityOf(count) : view.quorum;
   const quorum = currentStep(topology) ? SENTINEL_SETTINGS.quorum : reachable;
   const isSpare = name !== wanted && viewsOf(node).some(({ masterName }) => masterName === wanted);
   const correct = (address: string): string =>

@@ -1,5 +1,6 @@
 import type { TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
+import { peersOf } from '../model/topology';
 import { wrongAddress } from './addresses';
 
 /** The CLUSTER MEETs that lead nowhere. A node lists such an address only until its handshake times out. */
@@ -7,7 +8,7 @@ export const futileMeetings = (
   snapshot: TopologySnapshot,
 ): { readonly address: string; readonly what: Text }[] =>
   snapshot.nodes.flatMap((node) =>
-    (node.answer.kind === 'data' ? (node.answer.cluster?.peers ?? []) : []).flatMap(({ flags, ip, port }) => {
+    peersOf(node).flatMap(({ flags, ip, port }) => {
       const why = ip && flags.includes('handshake') && wrongAddress(snapshot, node, ip, port)?.why;
       if (!why) return [];
       const what = text(

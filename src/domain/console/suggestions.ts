@@ -1,11 +1,4 @@
-import {
-  CLUSTER_MASTERS,
-  MIN_SLOTS,
-  replicasOf,
-  SENTINEL_SETTINGS,
-  sentinelNodes,
-  viewsOf,
-} from '../model/exercise/nodes';
+import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
 import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { decode, hasOption, isCommand } from '../model/parse/typed-command';
 import { countSlots, SLOT_COUNT, type SlotRange, slotsInBoth } from '../model/slot-ranges';
@@ -16,6 +9,7 @@ import {
   observedRole,
   ownSlots,
   rootMaster,
+  sentinelNodes,
   sentinelsMaster,
   votingMasters,
 } from '../model/topology';

@@ -99,3 +99,6 @@ export const pieceText = ({ value }: Piece): string =>
 /** The words of a line of a server's configuration file, even if a server would refuse it. */
 export const configWords = (line: string): string[] =>
   Array.from(splitWords(line.trimStart()), ({ pieces }) => pieces.map(pieceText).join(''));
+
+/** A command line for a POSIX shell. */
+export const shellLine = (...words: readonly string[]): string => words.map(shellWord).join(' ');

@@ -80,3 +80,9 @@ export function specNow(spec: Spec, roles: readonly IntendedRole[]): Spec {
 
 /** In bytes, more would not be exact in JavaScript, and would finally overflow in the server. */
 export const MAX_MEGABYTES = 2 ** 33 - 1;
+
+export const isMajority = (votes: number, voters: number): boolean => votes >= majorityOf(voters);
+
+/** The choice that has a majority of the votes, if any. */
+export const chosenByMost = <T>(votes: readonly T[]): T | undefined =>
+  votes.find((choice) => isMajority(votes.filter((vote) => vote === choice).length, votes.length));

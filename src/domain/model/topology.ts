@@ -362,3 +362,41 @@ export function onlyMaster({ nodes }: TopologySnapshot): NodeSnapshot | undefine
 /** Whether a cluster node has completed its handshake with another. */
 export const knows = ({ answer }: NodeSnapshot, other: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.cluster?.peers.some(({ id }) => id === selfPeer(other)?.id) ?? false);
+
+/** The nodes that respond as masters. */
+export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter((node) => observedRole(node) === 'master');
+
+/** The nodes that are meant to be sentinels, whether they respond or not. */
+export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended }) => intended === 'sentinel');
+
+export const peersOf = ({ answer }: NodeSnapshot): readonly ClusterPeer[] =>
+  answer.kind === 'data' ? (answer.cluster?.peers ?? []) : [];
+
+export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
+
+export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
+  'server' in answer ? answer.server.runId : undefined;
+
+/** Whether the node refuses us for lack of the right password. */
+export const isLocked = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'unreachable' && answer.reason === 'auth';
+
+/** Where a node looks for the other nodes of its topology. */
+export function othersKnownTo({
+  answer,
+}: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
+  if (answer.kind === 'sentinel')
+    return answer.views.flatMap((view) => [
+      { ip: view.masterIp, port: view.masterPort },
+      ...view.replicas,
+      ...view.otherSentinels,
+    ]);
+  if (answer.kind !== 'data') return [];
+  const { cluster, replication } = answer;
+  if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
+  return replication.role === 'master'
+    ? replication.replicas
+    : [{ ip: replication.masterHost, port: replication.masterPort }];
+}

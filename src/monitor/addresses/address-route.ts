@@ -7,8 +7,9 @@ import {
   type LiveAnswer,
 } from '../../domain/diagnosis/grouping/sighting';
 import type { OwnAddress } from '../../domain/model/addresses/node-address';
-import { type Place, placeName } from '../../domain/model/addresses/server-url';
+import type { Place } from '../../domain/model/addresses/server-url';
 import { ownViews } from '../../domain/model/answers/node-answers';
+import { hostPort } from '../../domain/model/connection-info';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { parseInfo, serverFacts } from '../../domain/model/parse/info';
 import type { Login } from '../../domain/model/secrets';
@@ -59,7 +60,7 @@ export class AddressRoute {
     readonly announced: readonly string[] = [],
     isNamed = isSeed,
   ) {
-    this.name = placeName(place);
+    this.name = hostPort(place);
     const isAllowed = isNamed || entry.allowed === 'all' || entry.allowed.includes(this.name);
     this.lacksConsent = !isAllowed && logins.length > 0;
     this.#logins = isAllowed ? logins : [];

@@ -4,8 +4,9 @@ import { addressedTopology, addressesOf } from '../../domain/diagnosis/grouping/
 import { type Group, groupServers } from '../../domain/diagnosis/grouping/group-servers';
 import type { AddressRecord } from '../../domain/diagnosis/grouping/sighting';
 import { isAddress } from '../../domain/model/addresses/addresses';
-import { isPlace, type Place, parsePlace, placeName } from '../../domain/model/addresses/server-url';
+import { isPlace, type Place, parsePlace } from '../../domain/model/addresses/server-url';
 import type { PeerReport } from '../../domain/model/answers/peer-reports';
+import { hostPort } from '../../domain/model/connection-info';
 import { errorMessage } from '../../domain/model/failure';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { getOrCreate } from '../../domain/model/util/cache';
@@ -42,11 +43,11 @@ export class AddressSurvey implements Survey {
     options: SurveyOptions,
   ) {
     const { seeds, masterName } = access.entry;
-    const place = seeds.slice(0, 1).map(placeName).join();
+    const place = seeds.slice(0, 1).map(hostPort).join();
     this.name = masterName ? `${masterName} (${place})` : place;
     this.id = `address:${encodeURIComponent(this.name)}`;
     this.#options = options;
-    for (const seed of seeds) this.#routes.set(placeName(seed), new AddressRoute(seed, true, access));
+    for (const seed of seeds) this.#routes.set(hostPort(seed), new AddressRoute(seed, true, access));
     if (masterName) this.#masterNames.add(masterName);
   }
 
@@ -260,6 +261,6 @@ export class AddressSurvey implements Survey {
     // If the user gave a password for redis.example.com, it may also be sent to each IP address that this name resolves to.
     const isNamed = [...this.#resolved.values()].some((all) => all.includes(`${place.host}:${place.port}`));
     const open = () => new AddressRoute(place, false, this.access, announced, isNamed);
-    return [getOrCreate(this.#routes, placeName(place), open)];
+    return [getOrCreate(this.#routes, hostPort(place), open)];
   }
 }

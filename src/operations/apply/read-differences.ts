@@ -2,13 +2,8 @@ import { versionOf } from '../../domain/model/images/server-version';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Difference } from '../../domain/topologies/apply/apply-plan';
 import { differencesFrom, goalOf } from '../../domain/topologies/apply/differences';
-import { concernedDirectives, planApply } from '../../domain/topologies/apply/plan-apply';
-import {
-  changedDirectives,
-  literalSetting,
-  settingLines,
-  wantedValue,
-} from '../../domain/topologies/apply/settings';
+import { concernedDirectives, editedDirectives, planApply } from '../../domain/topologies/apply/plan-apply';
+import { literalSetting, settingLines, wantedValue } from '../../domain/topologies/apply/settings';
 import type { ApplyRequest } from '../../domain/topologies/apply/wanted-spec';
 import type { NodeControl } from '../../monitor/roles';
 import { readRunning } from './read-running';
@@ -33,10 +28,7 @@ export async function compareWithServers(
     return differencesFrom(topology, goal);
   // A directive that the user has edited is a difference already,
   // so it is not tried on a server: the present image may not even know it.
-  const edited = [
-    ...changedDirectives(goal.current, goal.wanted),
-    ...(topology.unfinishedChange?.directives ?? []),
-  ];
+  const edited = editedDirectives(topology, goal);
   const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
   const lines = settingLines(goal.current, server, directives);
   const literal = directives.map((name) => literalSetting(name, lines));

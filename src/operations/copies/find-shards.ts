@@ -1,5 +1,7 @@
 import { readFile } from '../../docker/files/files';
 import { parseClusterNodes } from '../../domain/model/parse/cluster-nodes';
+import { chosenByMost } from '../../domain/model/sizes';
+import { includesSlot } from '../../domain/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import {
   containerOf,
@@ -69,7 +71,7 @@ async function namedInFiles(
   const named = files.map(
     ({ monitors }) => monitors.flatMap(({ ip, port }) => nodeAt(topology, ip, port) ?? [])[0],
   );
-  return named.find((node) => named.filter((other) => other === node).length * 2 > named.length);
+  return chosenByMost(named);
 }
 
 /** Labels keep the shard that a node was created for, and a stopped node may have missed a failover. So slots decide. */
@@ -89,10 +91,7 @@ async function clusterShards(
     const latest = claims.find(({ id }) => id === peer?.id);
     const owners = (latest?.slots ?? [])
       .flat()
-      .map(
-        (slot) =>
-          claims.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last))?.id,
-      );
+      .map((slot) => claims.find(({ slots }) => includesSlot(slots, slot))?.id);
     return owners.length === 0 || owners.includes(peer?.id) ? peer?.id : owners[0];
   };
   const selves = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));

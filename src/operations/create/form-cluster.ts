@@ -3,6 +3,7 @@ import type { Engine } from '../../docker/engine';
 import { putFiles } from '../../docker/files/files';
 import { DATA_DIR } from '../../domain/model/config/node-paths';
 import { Failure } from '../../domain/model/failure';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { answeredIn, configSignature } from '../../domain/model/parse/cluster-nodes';
 import type { SlotRange } from '../../domain/model/slot-ranges';
@@ -89,9 +90,7 @@ async function announceReplicas(nodes: readonly NodeHandle[], signal: AbortSigna
       waiting = waiting.filter((_, i) => (listed[i] ?? 0) < nodes.length);
       return waiting.length === 0
         ? true
-        : new NotYet(
-            `${waiting.map((m) => m.name).join(', ')}: CLUSTER SLOTS does not list all replicas yet`,
-          );
+        : new NotYet(`${namesOf(waiting)}: CLUSTER SLOTS does not list all replicas yet`);
     },
     { signal, timeoutMs: patienceMs(nodes.length), everyMs: 20 },
   );
@@ -126,7 +125,7 @@ async function acquaintance(members: readonly NodeHandle[], signal: AbortSignal)
       const waiting = members.filter((_, i) => (answered[i]?.size ?? 0) < members.length - 1);
       return waiting.length === 0
         ? true
-        : new NotYet(`${waiting.map((m) => m.name).join(', ')} have not heard from all other nodes yet`);
+        : new NotYet(`${namesOf(waiting)} have not heard from all other nodes yet`);
     },
     { signal, timeoutMs: patienceMs(members.length), everyMs: 10 },
   );
@@ -164,7 +163,7 @@ export async function agreement(nodes: readonly NodeHandle[], signal: AbortSigna
     async () => {
       const views = await Promise.all(nodes.map(readClusterView));
       const down = nodes.filter((_, i) => views[i]?.state !== 'ok');
-      if (down.length > 0) return new NotYet(`${down.map((m) => m.name).join(', ')}: cluster_state fail`);
+      if (down.length > 0) return new NotYet(`${namesOf(down)}: cluster_state fail`);
       const signatures = new Set(views.map((v) => `${configSignature(v)} ${following(v, views)}`));
       return signatures.size === 1 ? true : new NotYet(`${signatures.size} different opinions`);
     },
@@ -240,9 +239,7 @@ async function meet(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<
     async () => {
       const views = await Promise.all(nodes.map(readClusterView));
       const lonely = nodes.filter((_, i) => known(views[i]?.peers ?? []) < nodes.length);
-      return lonely.length === 0
-        ? true
-        : new NotYet(`${lonely.map((m) => m.name).join(', ')} do not know all other nodes yet`);
+      return lonely.length === 0 ? true : new NotYet(`${namesOf(lonely)} do not know all other nodes yet`);
     },
     { signal, timeoutMs: MEET_MS, everyMs: 50 },
   );

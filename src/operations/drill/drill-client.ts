@@ -9,7 +9,7 @@ import { parseClusterNodes } from '../../domain/model/parse/cluster-nodes';
 import { keySlot } from '../../domain/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { nodeAt, observedRole } from '../../domain/model/topology';
+import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../domain/model/topology';
 import { shardFor } from '../../domain/topologies/failover/plan-failover';
 import type { ServerAccess } from '../../monitor/roles';
 import { NodeConnection } from '../../redis/connection';
@@ -174,8 +174,8 @@ export function searchFor(
   connections: ClientConnections,
   masterId?: string,
 ): MasterLookup {
-  const sentinels = topology.nodes.filter((n) => n.intended === 'sentinel');
-  const data = topology.nodes.filter((n) => n.intended !== 'sentinel');
+  const sentinels = sentinelNodes(topology);
+  const data = dataNodes(topology);
   const isMaster = async (node: NodeSnapshot) => {
     const role = await connections.run(node, ['ROLE'], ASK_MS);
     return Array.isArray(role) && role[0] === 'master';

@@ -9,7 +9,7 @@ import { parseInfo } from '../../domain/model/parse/info';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';
-import { sentinelsMaster } from '../../domain/model/topology';
+import { sentinelNodes, sentinelsMaster } from '../../domain/model/topology';
 import type { ServerAccess } from '../../monitor/roles';
 import type { Reply } from '../../redis/reply';
 import { directClientNames } from '../programs/direct-clients';
@@ -59,7 +59,7 @@ export class EarlyDemotion {
   async attempt(topology: TopologySnapshot): Promise<void> {
     const old = topology.nodes.find(({ id }) => id === this.#victim.id);
     const master = sentinelsMaster(topology);
-    const sentinels = topology.nodes.filter(({ intended }) => intended === 'sentinel');
+    const sentinels = sentinelNodes(topology);
     const [sentinel] = sentinels;
     if (!this.#isPossible || !old || !master || !sentinel) return;
     if (!isBeingDemoted(old, topology) || !allFollow(master, sentinels)) return;

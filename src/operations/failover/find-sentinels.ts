@@ -3,10 +3,9 @@ import { parseClientList } from '../../domain/model/parse/client-list';
 import { nothingChanged } from '../../domain/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { hostOf } from '../../domain/model/topology';
+import { hostOf, isLocked, sentinelNodes } from '../../domain/model/topology';
 import {
   assertUnlocked,
-  isLocked,
   type SentinelClient,
   sentinelClients,
   uninformedSentinels,
@@ -68,7 +67,7 @@ export async function lockedSentinels(
  */
 export async function assertAllSentinels(monitor: ServerAccess, topology: TopologySnapshot): Promise<void> {
   const { clients, hasListeners } = await watchersOf(monitor, topology);
-  const sentinels = topology.nodes.filter(({ intended }) => intended === 'sentinel');
+  const sentinels = sentinelNodes(topology);
   if (sentinels.filter(isLocked).length * 2 >= sentinels.length) assertUnlocked(sentinels);
   const uninformed = uninformedSentinels(clients, topology);
   if (uninformed.length === 0 && !(hasListeners && sentinels.length === 0)) return;

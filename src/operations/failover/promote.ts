@@ -3,6 +3,7 @@ import { startServer } from '../../docker/containers/start-server';
 import { assertChecks, type Check } from '../../domain/model/checks';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
+import { namesOf } from '../../domain/model/node-names';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
@@ -167,7 +168,7 @@ async function carryOut(
       text('If {0} is running or comes back, it is a second master: make it a replica.', old.name),
     );
   return {
-    from: old?.name ?? promotion.absent.map((p) => p.name).join(', '),
+    from: old?.name ?? namesOf(promotion.absent),
     to: to.name,
     heldMs: 0,
     lostBytes: undefined,

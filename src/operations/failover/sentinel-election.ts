@@ -1,6 +1,7 @@
 import { errorMessage, Failure, isError } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
+import { majorityOf } from '../../domain/model/sizes';
 import { text } from '../../domain/model/text';
 import {
   announce,
@@ -35,7 +36,7 @@ export async function requestEpoch(sentinels: readonly FailoverNode[], name: str
   const known = await Promise.all(sentinels.map((s) => s.connection.run(['SENTINEL', 'MASTER', name])));
   const masters = known.map(fieldsOf);
   const count = 1 + Math.max(...masters.map((m) => Number(m?.get('num-other-sentinels') ?? 0)));
-  const needed = Math.max(Math.floor(count / 2) + 1, ...masters.map((m) => Number(m?.get('quorum') ?? 0)));
+  const needed = Math.max(majorityOf(count), ...masters.map((m) => Number(m?.get('quorum') ?? 0)));
   let epoch = 1 + Math.max(...masters.map((m) => Number(m?.get('config-epoch') ?? 0)));
   const [first] = sentinels;
   if (!first) throw new Failure(text('No sentinel is responding'));

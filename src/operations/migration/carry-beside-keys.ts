@@ -2,11 +2,12 @@
 
 import { Failure } from '../../domain/model/failure';
 import { refuseLoss } from '../../domain/model/loss';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { Move } from '../../domain/model/slots/move';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { observedRole, ownSlots } from '../../domain/model/topology';
+import { mastersOf, ownSlots } from '../../domain/model/topology';
 import type { MoveMethod } from '../../domain/topologies/migration/migration-progress';
 import {
   AVOID_CARRYING_LOSS,
@@ -80,7 +81,7 @@ export async function carry(nodes: Nodes, plan: CarryingPlan, operation: Operati
     const replies = await tryIn(serverOf(nodes.of(to.id)), 0, loadCommands(libraries));
     const refusal = replies.find((reply) => reply instanceof ServerError);
     if (refusal) throw notCopied(to.name, from.name, refusal);
-    const names = libraries.map(({ name }) => name).join(', ');
+    const names = namesOf(libraries);
     remarks.push(text('The function libraries {0} were copied from {1} to {2}.', names, from.name, to.name));
   }
   return remarks;
@@ -140,7 +141,7 @@ export async function inheritBesideKeys(
   operation: Operation,
   mode: 'check' | 'copy',
 ): Promise<Text[]> {
-  const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(topology);
   const serving = masters.filter((node) => ownSlots(node).length > 0);
   const leavers = masters.filter(
     (node) => !serving.includes(node) && leaving.some(({ id }) => id === node.id),

@@ -5,7 +5,7 @@ import type { Log } from '../../domain/model/log';
 import { LockLost } from '../../domain/model/operation-context';
 import { openSlots } from '../../domain/model/slots/slot-owners';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { isUp, observedRole } from '../../domain/model/topology';
+import { isUp, mastersOf, observedRole } from '../../domain/model/topology';
 import type { TopologyReader } from '../../monitor/roles';
 
 /** A process that has stood still often notices something else first: a timeout, or keys that a closed slot refuses. */
@@ -46,7 +46,7 @@ export async function withOpenSlots(
 
 async function openNow(monitor: TopologyReader, topologyId: string): Promise<Text> {
   const topology = await monitor.query(topologyId, { retry: true });
-  const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(topology);
   const open = openSlots({ ...topology, nodes: masters }).length;
   if (open > 0) return text('{0} slots are still open: finish or undo the migration.', open);
   const silent = topology.nodes.find((node) => isUp(node) && !observedRole(node));

@@ -8,7 +8,7 @@ import type { Move } from '../../domain/model/slots/move';
 import { openSlots } from '../../domain/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { joinTexts, type Text, text } from '../../domain/model/text';
-import { observedRole } from '../../domain/model/topology';
+import { mastersOf } from '../../domain/model/topology';
 import { unconfirmedMove } from '../../domain/topologies/migration/check-migration';
 import type {
   MigrationProgress,
@@ -165,7 +165,7 @@ async function confirmOwners(
 ): Promise<number> {
   for (const end = performance.now() + AGREE_MS; ; await sleep(50)) {
     const topology = await awaitSlowNodes(monitor, topologyId);
-    const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+    const masters = mastersOf(topology);
     const open = openSlots({ ...topology, nodes: masters }).length;
     const problem =
       outcome === 'done' && open > 0

@@ -3,6 +3,7 @@
 import { Failure } from '../../domain/model/failure';
 import { formatCount } from '../../domain/model/format';
 import { refuseLoss } from '../../domain/model/loss';
+import { namesOf } from '../../domain/model/node-names';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
@@ -94,7 +95,7 @@ function warningsAbout(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
   const fullest = byShard.flatMap((nodes) => nodes.toSorted((a, b) => keysOf(b) - keysOf(a)).slice(0, 1));
   const holders = fullest.filter(observedRole);
   const silent = fullest.filter((node) => !observedRole(node));
-  const named = (nodes: readonly NodeSnapshot[]): string => nodes.map(({ name }) => name).join(', ');
+  const named = (nodes: readonly NodeSnapshot[]): string => namesOf(nodes);
   const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
   const lost = holders.some((node) => keysOf(node) > 0)
     ? text('Data that is only in memory will be lost: {0} (keys: {1})', named(holders), keys)

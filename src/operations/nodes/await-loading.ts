@@ -1,5 +1,6 @@
 import { isLoadingData } from '../../domain/model/answers/node-answers';
 import { type Activity, loadingMasters } from '../../domain/model/conditions';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
@@ -53,7 +54,7 @@ export async function awaitLoading(
   { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   if (loading.length === 0) return topology;
-  const what = text('Waiting for {0} to finish loading', loading.map(({ name }) => name).join(', '));
+  const what = text('Waiting for {0} to finish loading', namesOf(loading));
   step(what);
   let busyAt = Date.now();
   const look = async (): Promise<TopologySnapshot | NotYet> => {

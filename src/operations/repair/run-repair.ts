@@ -23,7 +23,7 @@ import { afterChanges, nothingChanged } from '../../domain/model/partly-done';
 import type { Repair } from '../../domain/model/rules/remedy';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { containerOf, findNodeByName, isAbsent, observedRole } from '../../domain/model/topology';
+import { containerOf, findNodeByName, isAbsent, mastersOf } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { deepEqual } from '../../domain/model/util/deep-equal';
 import { promotions, shardFor } from '../../domain/topologies/failover/plan-failover';
@@ -292,7 +292,7 @@ async function keyCounts(
   topology: TopologySnapshot,
   slots: readonly number[],
 ): Promise<KeyCounts> {
-  const masters = slots.length > 0 ? topology.nodes.filter((n) => observedRole(n) === 'master') : [];
+  const masters = slots.length > 0 ? mastersOf(topology) : [];
   const counted = masters.map(async ({ id }) => {
     const held = new Map<number, number>();
     for (let i = 0; i < slots.length; i += AT_ONCE) {

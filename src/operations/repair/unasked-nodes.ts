@@ -2,7 +2,7 @@ import { type NoRepair, noRepair } from '../../domain/diagnosis/repair/repair-pl
 import { Failure, withCause } from '../../domain/model/failure';
 import type { Repair, RepairKind } from '../../domain/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
-import { isAt, observedRole } from '../../domain/model/topology';
+import { isAt, mastersOf } from '../../domain/model/topology';
 import { assertUnlocked } from '../../domain/topologies/failover/unaccounted';
 import type { ServerAccess } from '../../monitor/roles';
 import { assertAllSentinels } from '../failover/find-sentinels';
@@ -39,7 +39,7 @@ export async function refusalForUnasked(
   const mayBeMaster = (node: NodeSnapshot): boolean =>
     node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
   // Pointing a replica at the only master is nothing that a sentinel would undo, so not all sentinels have to answer.
-  const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(topology);
   const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
   try {
     assertUnlocked(topology.nodes.filter(mayBeMaster));

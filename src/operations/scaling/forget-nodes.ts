@@ -1,6 +1,7 @@
 import type { Engine } from '../../docker/engine';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo, replicationFacts } from '../../domain/model/parse/info';
 import { fieldsOf, sentinelView } from '../../domain/model/parse/sentinel';
@@ -29,7 +30,7 @@ export async function forgetInCluster(
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
-    text('waiting for every node to forget {0}', removed.map((l) => l.name).join(', ')),
+    text('waiting for every node to forget {0}', namesOf(removed)),
     async () => {
       const knowing = (await Promise.all(nodes.map((m) => forget(m, removed)))).filter(
         (w) => w !== undefined,
@@ -98,7 +99,7 @@ export async function forgetInSentinels(
     operation.step(text('{0} rediscovers the other nodes', sentinel.name));
     await watchAnew(sentinel, group);
     await introduce(sentinels, master, await replicasOf(master), name, operation.signal);
-    log.debug(`${sentinel.name} forgot ${removed.map((l) => l.name).join(', ')}`);
+    log.debug(`${sentinel.name} forgot ${namesOf(removed)}`);
   }
 }
 
@@ -130,7 +131,7 @@ async function unlinked(
       if (!facts) return new NotYet(`${master.name} names no role`);
       const replicas = facts.role === 'master' ? facts.replicas : [];
       const linked = removed.filter((l) => replicas.some((r) => isListedAt(l, r)));
-      return linked.length === 0 ? true : new NotYet(`${linked.map((l) => l.name).join(', ')}: still linked`);
+      return linked.length === 0 ? true : new NotYet(`${namesOf(linked)}: still linked`);
     },
     { signal, timeoutMs: UNLINK_MS, everyMs: 50 },
   );

@@ -1,4 +1,5 @@
 import { Failure, throwIfCancelled } from '../../domain/model/failure';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
 import type { ClusterView } from '../../domain/model/snapshot';
@@ -72,7 +73,7 @@ async function meet(
       });
       if (lonely.length === 0) return true;
       if (round++ % 40 === 0) await Promise.all(present.map((m) => m.connection.batch(introductions)));
-      return new NotYet(`${lonely.map((m) => m.name).join(', ')} do not know all other nodes yet`);
+      return new NotYet(`${namesOf(lonely)} do not know all other nodes yet`);
     },
     { signal, timeoutMs: MEET_MS, everyMs: 50 },
   );
@@ -117,7 +118,7 @@ async function copyFunctions(masters: readonly NodeHandle[], to: NodeHandle): Pr
   // The new master has no replica yet, and may never get one. It has no slots either, so no client can write meanwhile.
   const commands = needed > 0 ? [need(0), ...loads, need(needed)] : loads;
   const refusal = (await to.connection.batchBytes(commands, COPY_MS)).find((r) => r instanceof ServerError);
-  if (refusal) throw notCopied(to.name, masters.map(({ name }) => name).join(', '), refusal);
+  if (refusal) throw notCopied(to.name, namesOf(masters), refusal);
 }
 
 const MIN_REPLICAS = 'min-replicas-to-write';

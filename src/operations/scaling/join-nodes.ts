@@ -1,6 +1,7 @@
 import type { Engine } from '../../docker/engine';
 import { assertChecks } from '../../domain/model/checks';
 import { Failure } from '../../domain/model/failure';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
@@ -188,9 +189,7 @@ async function untilDetected(
       const blind = sentinels.filter((_, i) => (known[i] ?? 0) < replicas);
       // On a busy machine, a sentinel may miss its moment.
       if (looks++ % HURRIED_EVERY === 0) await settleAll(blind.map(hurry));
-      return blind.length === 0
-        ? true
-        : new NotYet(`${blind.map((s) => s.name).join(', ')} know fewer than ${replicas} replicas`);
+      return blind.length === 0 ? true : new NotYet(`${namesOf(blind)} know fewer than ${replicas} replicas`);
     },
     { signal: operation.signal, timeoutMs: SENTINELS_SEE_MS, everyMs: 50 },
   );

@@ -6,6 +6,7 @@ import { assertChecks } from '../../domain/model/checks';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
 import { refuseLoss } from '../../domain/model/loss';
+import { namesOf } from '../../domain/model/node-names';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { afterChanges } from '../../domain/model/partly-done';
 import { openSlots } from '../../domain/model/slots/slot-owners';
@@ -126,7 +127,7 @@ export async function removeSpareNodes(
       ...(await depart(monitor, topology, { node, leavers, quorum: undefined }, operation)),
     ];
   } catch (error) {
-    throw explained(text('{0} was not removed', leavers.map(({ name }) => name).join(', ')), error);
+    throw explained(text('{0} was not removed', namesOf(leavers)), error);
   } finally {
     await monitor.relistAfterwards();
   }
@@ -326,9 +327,7 @@ async function untilEmptied(
       const owns = (i: number) =>
         views[i]?.peers.some((p) => p.ip === node.ip && p.port === node.port && p.slots.length > 0);
       const late = nodes.filter((_, i) => owns(i));
-      return late.length === 0
-        ? true
-        : new NotYet(`${late.map((m) => m.name).join(', ')} still list it as an owner of slots`);
+      return late.length === 0 ? true : new NotYet(`${namesOf(late)} still list it as an owner of slots`);
     },
     { signal, timeoutMs: EMPTY_MS, everyMs: 50 },
   );
@@ -401,7 +400,7 @@ export async function forgetAndErase(
   const nodes = await remainingNodes(monitor, topology, removed);
   await stopRemovedNodes(engine, removed, operation);
   if (topology.shape === 'cluster') {
-    operation.step(text('The other nodes forget {0}', removed.map((l) => l.name).join(', ')));
+    operation.step(text('The other nodes forget {0}', namesOf(removed)));
     await forgetInCluster(nodes, removed, operation.signal);
   }
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
@@ -428,7 +427,7 @@ async function assertMastersSurvived(
     .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))
     .find((node) => observedRole(node) === 'master' && !running.has(runId(node)));
   if (!lost) return;
-  const names = removed.map(({ name }) => name).join(', ');
+  const names = namesOf(removed);
   throw new Failure(
     text(
       '{0} was stopped but not removed, because the master {1} has failed in the meantime and the stopped node’s data may be needed',

@@ -3,6 +3,7 @@
 import { sentinelViews } from '../../domain/model/health/node-health';
 import { HELD } from '../../domain/model/observed/hold';
 import type { OperationContext } from '../../domain/model/operation-context';
+import { isMajority } from '../../domain/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import {
@@ -118,5 +119,5 @@ function isCandidate(replica: NodeSnapshot, now: TopologySnapshot): boolean {
     .get(self.masterId ?? '')
     ?.flags.some((flag) => flag.startsWith('fail'));
   const owners = view.peers.filter(({ slots }) => slots.length > 0);
-  return hasFailed === true && votingMasters(now).length * 2 > owners.length;
+  return hasFailed === true && isMajority(votingMasters(now).length, owners.length);
 }

@@ -5,7 +5,14 @@ import { sentinelViews } from '../../domain/model/health/node-health';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
-import { containerOf, findNodeByName, nodeAt, selfPeer, sentinelsMaster } from '../../domain/model/topology';
+import {
+  containerOf,
+  findNodeByName,
+  nodeAt,
+  peersOf,
+  selfPeer,
+  sentinelsMaster,
+} from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';
 import { nodeRef, type Promotion, replicaOfCommand } from '../../domain/topologies/failover/failover-plan';
 import { newMasterRef } from '../../domain/topologies/failover/master-address';
@@ -77,7 +84,7 @@ export async function takeOver(
 /** Whether other cluster nodes know a master without its slots. */
 function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
   const id = selfPeer(master)?.id;
-  const peers = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster?.peers ?? []) : []));
+  const peers = nodes.flatMap(peersOf);
   return peers.some((peer) => peer.id === id && peer.slots.length === 0);
 }
 

@@ -5,7 +5,14 @@ import { refuseLoss } from '../../domain/model/loss';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, isAt, isPaused, observedRole, serversBeside } from '../../domain/model/topology';
+import {
+  containerOf,
+  isAt,
+  isPaused,
+  observedRole,
+  peersOf,
+  serversBeside,
+} from '../../domain/model/topology';
 import { runningCopy } from '../../domain/topologies/copies/examined-copy';
 import { hasReached } from '../../domain/topologies/copies/proofs';
 import { stopMasterFirst } from '../../domain/topologies/newest-copy/describe-loss';
@@ -66,8 +73,7 @@ function wasMaster({ node, topology, examined: { history, startup } }: Sleeper):
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.mayFollow === undefined);
 }
 
-const peersIn = ({ nodes }: TopologySnapshot) =>
-  nodes.flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster?.peers ?? []) : []));
+const peersIn = ({ nodes }: TopologySnapshot) => nodes.flatMap(peersOf);
 
 /** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
 async function refuseOverwrite(

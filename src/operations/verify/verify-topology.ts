@@ -1,6 +1,7 @@
 import type { Check } from '../../domain/model/checks';
 import { errorMessage, existing } from '../../domain/model/failure';
 import { monitoredName } from '../../domain/model/health/node-health';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import type { Shape } from '../../domain/model/spec';
@@ -91,7 +92,7 @@ function sizeOf({ nodes }: TopologySnapshot): ExpectedCounts {
 const amongSome = ({ what, evidence, ...rest }: Check, silent: readonly NodeSnapshot[]): Check => ({
   what: text('{0} (only responding nodes were checked)', what),
   ...rest,
-  evidence: [...evidence, `not asked: ${silent.map((n) => n.name).join(', ')}`],
+  evidence: [...evidence, `not asked: ${namesOf(silent)}`],
 });
 
 /** A node without a network would still answer us through the engine, but no client. */

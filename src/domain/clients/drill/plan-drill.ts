@@ -1,8 +1,10 @@
 import { capabilities } from '../../model/capabilities';
 import { exactDuration, formatDuration } from '../../model/format';
 import { sentinelViews } from '../../model/health/node-health';
+import { namesOf } from '../../model/node-names';
 import type { ExpectedRecovery } from '../../model/observed/drill-report';
 import { FAULTS, type Fault } from '../../model/observed/drill-report';
+import { isMajority } from '../../model/sizes';
 import { openSlots } from '../../model/slots/slot-owners';
 import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Persistence, type Shape, sharesNetwork } from '../../model/spec';
@@ -182,7 +184,7 @@ function stepsOf({
   holdMs,
 }: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
   const { begin, end } = faultWords({ fault, pausesInstead });
-  const names = written.map((ref) => ref.name).join(', ');
+  const names = namesOf(written);
   const until =
     recovery.kind === 'failover'
       ? text('as soon as clients can write again, after {0} at the latest', formatDuration(atMostMs))
@@ -254,11 +256,14 @@ function whyNobody(snapshot: TopologySnapshot, master: NodeSnapshot): Text | und
   if (snapshot.shape === 'sentinel') {
     const { sentinels } = topologyStructure(snapshot);
     const verdicts = sentinelViews(snapshot).map(({ view }) => view.quorumVerdict);
-    return verdicts.length * 2 > sentinels.length && verdicts.some((verdict) => verdict.startsWith('OK'))
+    return isMajority(verdicts.length, sentinels.length) &&
+      verdicts.some((verdict) => verdict.startsWith('OK'))
       ? undefined
       : text('the sentinels cannot reach their quorum');
   }
   const { shards } = topologyStructure(snapshot);
   const others = shards.filter((s) => s.master && s.master.id !== master.id).length;
-  return others * 2 > shards.length ? undefined : text('too few masters would be left to elect a replica');
+  return isMajority(others, shards.length)
+    ? undefined
+    : text('too few masters would be left to elect a replica');
 }

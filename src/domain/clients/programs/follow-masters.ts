@@ -1,9 +1,9 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import {
+  epochOf,
   observedRole,
   ownSlots,
   rightfulMaster,
-  selfPeer,
   sentinelsMaster,
   votingMasters,
 } from '../../model/topology';
@@ -12,8 +12,6 @@ import type { TrafficLog } from './forwarded/traffic-log';
 /** A replaced master that comes back claims its role for a while, so only the sentinels are believed if there are any. */
 export const currentMaster = (topology: TopologySnapshot): NodeSnapshot | undefined =>
   topology.shape === 'sentinel' ? sentinelsMaster(topology) : rightfulMaster(topology);
-
-const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
 
 /** Identifies a master's shard by its first slot, which a promoted replica will have too. */
 const shardOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;

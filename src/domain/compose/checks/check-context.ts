@@ -293,7 +293,7 @@ export function keepsFile({ service, node }: ServerMember, path: string): boolea
   return isKept(service, path) && (!mounts || isSame);
 }
 
-const wantsAof = (member: ServerMember): boolean =>
+export const wantsAof = (member: ServerMember): boolean =>
   settingText(member, 'appendonly')?.toLowerCase() === 'yes';
 
 /** With appendonly, a server loads nothing but its AOF, even if it has never written one. */

@@ -2,6 +2,7 @@
 
 import { isAddress } from '../../model/addresses/addresses';
 import { versionInTag } from '../../model/images/version-in-tag';
+import { majorityOf } from '../../model/sizes';
 import { spanOf } from '../../model/startup/traced';
 import { type Text, text } from '../../model/text';
 import { observedRole } from '../../model/topology';
@@ -448,7 +449,7 @@ function pointAt(
   const { answer } = member.node ?? {};
   const running = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
   const quorum =
-    written?.values[2]?.value ?? String(running ?? Math.floor(addressing.context.sentinels.length / 2) + 1);
+    written?.values[2]?.value ?? String(running ?? majorityOf(addressing.context.sentinels.length));
   const values = [address.host, String(address.port), ...(member.start.isSentinel ? [quorum] : [])];
   const host = written?.values[0]?.value ?? '';
   if (address.changes.length === 0 && values.join(' ') === written?.text) return [];

@@ -1,5 +1,6 @@
 /** Whether there would be enough sentinels to agree that the master is down. */
 
+import { majorityOf } from '../../model/sizes';
 import { imageNamed } from '../../model/startup/images';
 import { isKnown } from '../../model/startup/traced';
 import { text } from '../../model/text';
@@ -81,7 +82,7 @@ function tooHigh(
     isOnHost(context, member) ||
     (destination?.kind !== 'name' &&
       !destination?.member?.service.networks.some(({ address }) => address === host.value));
-  const majority = String(Math.floor(count / 2) + 1);
+  const majority = String(majorityOf(count));
   const scale = Math.max(3, Number(quorum.value));
   const scaling = {
     kind: 'key',

@@ -9,7 +9,15 @@ import { settingOf } from '../read/service-start';
 import { listOf, valueAt } from '../read/yaml-tree';
 import type { Setup } from '../setup';
 import { isServer, type ServerMember } from '../setup';
-import { type CheckContext, dataFolder, EXITS, isScaled, type Problem, settingText } from './check-context';
+import {
+  type CheckContext,
+  dataFolder,
+  EXITS,
+  isScaled,
+  type Problem,
+  settingText,
+  wantsAof,
+} from './check-context';
 import { isClusterNode } from './groups';
 
 export const statePath = (member: ServerMember): string =>
@@ -18,15 +26,13 @@ export const statePath = (member: ServerMember): string =>
 /** The file from which a server would load its keys; undefined if it saves none. */
 function keysPath(context: CheckContext, member: ServerMember): string | undefined {
   const named = (name: string, usual: string): string => settingText(member, name) ?? usual;
-  if (!appends(member))
+  if (!wantsAof(member))
     return settingText(member, 'save') === ''
       ? undefined
       : containerPath(dataFolder(member), named('dbfilename', 'dump.rdb'));
   const folder = context.isAtLeast(member, 7, 0) ? named('appenddirname', 'appendonlydir') : '.';
   return containerPath(dataFolder(member), `${folder}/${named('appendfilename', 'appendonly.aof')}`);
 }
-
-const appends = (member: ServerMember): boolean => settingText(member, 'appendonly')?.toLowerCase() === 'yes';
 
 /** Where a file lies outside its container; undefined if it does not, or if that is unknown. */
 function locationOf({ service, start }: ServerMember, path: string | undefined): string | undefined {
@@ -88,10 +94,10 @@ export function sharedKeys(context: CheckContext): Problem[] {
     )
     .map((member) => ({
       rule: 'shared-data',
-      setting: appends(member) ? 'appendfilename' : 'dbfilename',
+      setting: wantsAof(member) ? 'appendfilename' : 'dbfilename',
       isUncertain: true,
       what: (names) =>
-        appends(member)
+        wantsAof(member)
           ? text(
               '{0} would share one append-only file, so a restart may load writes twice, or lose them',
               names,

@@ -1,5 +1,7 @@
 /** Edits of single places in a file, which leave the rest of it as it is. */
+
 import type { Span } from '../../model/startup/traced';
+import { distinctBy } from '../../model/util/group-by';
 
 export interface TextEdit extends Pick<Span, 'file' | 'start' | 'end'> {
   readonly text: string;
@@ -9,9 +11,7 @@ export type ReadFile = (file: string) => string;
 
 /** Applies edits to one file's content. Edits at the same position keep their order. */
 export function withEdits(content: string, edits: readonly TextEdit[]): string {
-  const distinct = [
-    ...new Map(edits.map((edit) => [`${edit.start} ${edit.end} ${edit.text}`, edit])).values(),
-  ];
+  const distinct = distinctBy(edits, (edit) => `${edit.start} ${edit.end} ${edit.text}`);
   let result = '';
   let done = 0;
   for (const { start, end, text } of distinct.sort((a, b) => a.start - b.start || a.end - b.end)) {

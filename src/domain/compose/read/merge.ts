@@ -1,4 +1,5 @@
 /** How a later file, or a service with `extends`, changes what is defined (compose-spec, "Merge and override"). */
+import { distinctBy } from '../../model/util/group-by';
 import { shortVolumeParts } from './mounts';
 import {
   fieldAt,
@@ -40,7 +41,7 @@ function lastOfEach(items: readonly Value[], key: string): Value[] {
     key === 'environment'
       ? writtenAs(item, key)?.split('=', 1)[0]
       : (stringAt(item, 'target') ?? shortVolumeParts(item)?.[1] ?? stringOf(item) ?? item);
-  return [...new Map(items.map((item) => [nameOf(item), item])).values()];
+  return distinctBy(items, nameOf);
 }
 
 /** An item that the earlier list already has keeps its position there, so it overrides nothing that follows it. */

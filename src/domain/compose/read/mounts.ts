@@ -1,5 +1,7 @@
 /** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
+
 import { spanOf, withoutEmptyMarks } from '../../model/startup/traced';
+import { distinctBy } from '../../model/util/group-by';
 import { hasGap } from './interpolate';
 import { type Budget, MAX_DEPTH, tooDeep, VALUE_SIZE } from './limits';
 import type { Machine, Service, ServiceMount } from './model';
@@ -25,9 +27,8 @@ export function resourceOf(
   return { name: name ?? (isExternal ? key : `${project}_${key}`), isExternal };
 }
 
-const lastByTarget = (mounts: readonly ServiceMount[]): ServiceMount[] => [
-  ...new Map(mounts.map((mount) => [mount.target, mount])).values(),
-];
+const lastByTarget = (mounts: readonly ServiceMount[]): ServiceMount[] =>
+  distinctBy(mounts, (mount) => mount.target);
 
 export function mountsOf(service: Value, projectContext: ProjectContext): ServiceMount[] {
   const each = (key: string) => itemsOf(fieldAt(service, key));

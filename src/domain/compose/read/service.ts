@@ -1,5 +1,7 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
+
 import { type Traced, textOf, unknownValue, type Word, wordOf } from '../../model/startup/traced';
+import { distinctBy } from '../../model/util/group-by';
 import { droppedFrom, splitCommand } from './command-words';
 import { hasGap } from './interpolate';
 import { VALUE_SIZE } from './limits';
@@ -214,9 +216,7 @@ function networksOf(service: Value, projectContext: ProjectContext): ServiceNetw
 /** Its TCP ports, each once. */
 function portsOf(value: Value | undefined): ServicePort[] {
   const ports = itemsOf(value).flatMap(portsIn);
-  return [
-    ...new Map(ports.map((port) => [`${port.hostIp} ${port.published} ${port.target}`, port])).values(),
-  ];
+  return distinctBy(ports, (port) => `${port.hostIp} ${port.published} ${port.target}`);
 }
 
 function portsIn(item: Value): ServicePort[] {

@@ -3,7 +3,7 @@
 import { viewsOf } from '../../model/exercise/nodes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { dataNodes, isAt, masterOf, rightfulMaster } from '../../model/topology';
+import { dataNodes, isAt, masterOf, rightfulMaster, runIdOf } from '../../model/topology';
 import { addressWords } from '../addresses';
 import { joinWords } from '../command-line';
 import { type Alias, DEFAULT_PORT, isUnplaced } from './aliases';
@@ -185,9 +185,6 @@ export function pauseState(
   if (node && action === 'restart' && !isUp(node)) return 'settling';
   return hasSettled(topology) ? 'done' : 'settling';
 }
-
-export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
-  'server' in answer ? answer.server.runId : undefined;
 
 function hasSettled(topology: TopologySnapshot): boolean {
   const views = topology.nodes.flatMap(viewsOf);

@@ -1,9 +1,8 @@
-import { sentinelNodes } from '../../model/exercise/nodes';
 import { containerHealth } from '../../model/health/node-health';
 import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { dataNodes, rightfulMaster } from '../../model/topology';
+import { dataNodes, rightfulMaster, sentinelNodes } from '../../model/topology';
 import { toolCallIn } from '../cluster-tool';
 import { joinWords } from '../command-line';
 import { asSentinelSet } from '../rewrite';

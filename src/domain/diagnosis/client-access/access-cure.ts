@@ -8,8 +8,7 @@ import {
   machineOf,
   publishedAt,
 } from '../../model/addresses/addresses';
-import { placeName } from '../../model/addresses/server-url';
-import { connectionInfo, natMapOf } from '../../model/connection-info';
+import { connectionInfo, hostPort, natMapOf } from '../../model/connection-info';
 import type { AccessCure, ClientPlace, NodeCure, Verdict } from '../../model/observed/client-access';
 import type { SettingName } from '../../model/observed/evidence';
 import { configWord } from '../../model/quoting';
@@ -104,7 +103,7 @@ function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): Record<stri
     .filter(({ outcome }) => outcome !== 'reached')
     .map(({ place, node, role }) => {
       const found = node && foundAt(walk, node);
-      return { role, from: placeName(place), to: found ? placeName(found) : unseen };
+      return { role, from: hostPort(place), to: found ? hostPort(found) : unseen };
     });
   if (pairs.some(({ role, to }) => role === 'master' && !to)) return {};
   return Object.fromEntries(pairs.flatMap(({ from, to }) => (to ? [[from, to]] : [])));

@@ -1,11 +1,13 @@
 /** The addresses that a client tries: where it begins, and where the sentinels or the cluster's map send it. */
 
-import { type Place, placeName } from '../../model/addresses/server-url';
+import type { Place } from '../../model/addresses/server-url';
 import { peerReportOn } from '../../model/answers/peer-reports';
+import { hostPort } from '../../model/connection-info';
 import type { Arrival } from '../../model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { nodeAt, peersById, rightfulMaster } from '../../model/topology';
+import { itemsIn } from '../../model/util/json';
 
 /** An address, and the node that is meant by it if we know that one. */
 export interface Stop {
@@ -74,8 +76,6 @@ export function sentinelRedirections({ answer }: NodeSnapshot, topology: Topolog
   ]);
 }
 
-const listIn = (reply: unknown): readonly unknown[] => (Array.isArray(reply) ? reply : []);
-
 /**
  * Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them.
  * @param asked the node that replied, and the address at which a client asks it
@@ -88,11 +88,11 @@ export function clusterRedirections(
   const viewOf = ({ answer }: NodeSnapshot) => (answer.kind === 'data' ? answer.cluster : undefined);
   const byId = new Map(topology.nodes.map((node) => [viewOf(node)?.myId, node]));
   const view = viewOf(asked.node);
-  return listIn(reply).flatMap((range) =>
-    listIn(range)
+  return itemsIn(reply).flatMap((range) =>
+    itemsIn(range)
       .slice(2)
       .map((server, i): Redirection => {
-        const [host, port, id] = listIn(server);
+        const [host, port, id] = itemsIn(server);
         const peer = view && peersById(view).get(String(id));
         return {
           role: i === 0 ? 'master' : 'replica',
@@ -128,11 +128,7 @@ export const sentTo = ({ shape }: TopologySnapshot, address: Text): Text =>
 
 /** What a client meets if it takes its map from a node that is {@link outvoted}. */
 export const staleWord = ({ node, place }: Stop): Text =>
-  text(
-    'one that begins at {0} is first sent to {1}, and stalls or fails',
-    node?.name ?? '',
-    placeName(place),
-  );
+  text('one that begins at {0} is first sent to {1}, and stalls or fails', node?.name ?? '', hostPort(place));
 
 /** The walk runs while the evidence is gathered, so its own nodes have none. */
 export function withNodesOf({ nodes }: TopologySnapshot, walk: ClientWalk): ClientWalk {

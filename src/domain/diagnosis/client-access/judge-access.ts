@@ -1,6 +1,6 @@
 import { machineOf, publishedAt } from '../../model/addresses/addresses';
-import { placeName } from '../../model/addresses/server-url';
 import { isDown } from '../../model/answers/peer-reports';
+import { hostPort } from '../../model/connection-info';
 import { someNames } from '../../model/node-names';
 import type { Arrival, ClientAccess, ClientPlace, Verdict } from '../../model/observed/client-access';
 import type { TopologySnapshot } from '../../model/snapshot';
@@ -30,7 +30,7 @@ const hasFailed = ({ outcome, node }: Visit, topology: TopologySnapshot): boolea
   outcome !== 'reached' && outcome !== 'unverified' && isRunning(node, topology);
 
 function metAt(visit: Visit): Text {
-  const address = placeName(visit.place);
+  const address = hostPort(visit.place);
   const barrier = visit.outcome !== 'reached' && visit.node?.container && barrierOf(visit.node);
   if (barrier && visit.outcome !== 'other') return text('{0}, but {1}', address, barrier);
   switch (visit.outcome) {
@@ -50,7 +50,7 @@ function metAt(visit: Visit): Text {
 function whyNotKnown(visit: Visit): Text {
   return visit.outcome === 'unverified'
     ? text('it connects to {0}', metAt(visit))
-    : text('{0} is not responding', visit.node?.name ?? placeName(visit.place));
+    : text('{0} is not responding', visit.node?.name ?? hostPort(visit.place));
 }
 
 /** @param topology with its evidence, which makes the cure exact */
@@ -166,7 +166,7 @@ function limitsOfYes({ entries, redirections }: ClientWalk, topology: TopologySn
     return {
       reason: text(
         'only at container addresses such as {0}, because no port is published: for localhost, use “{1}” and so on',
-        placeName(entry.place),
+        hostPort(entry.place),
         `-p ${entry.node.port}:${entry.node.port}`,
       ),
       isCurable: true,
@@ -175,6 +175,6 @@ function limitsOfYes({ entries, redirections }: ClientWalk, topology: TopologySn
   const hasOnlyReplicas =
     topology.origin === 'address' && entries.every(({ node }) => observedRole(node) === 'replica');
   return entry && hasOnlyReplicas && redirections.length === 0
-    ? { reason: text('{0} is a replica, and writes belong on its master', placeName(entry.place)) }
+    ? { reason: text('{0} is a replica, and writes belong on its master', hostPort(entry.place)) }
     : {};
 }

@@ -7,7 +7,7 @@ import {
   isLocalhost,
   isLoopback,
 } from '../../model/addresses/addresses';
-import { placeName } from '../../model/addresses/server-url';
+import { hostPort } from '../../model/connection-info';
 import { someNames } from '../../model/node-names';
 import type { ClientPlace, Verdict } from '../../model/observed/client-access';
 import { placeOf } from '../../model/rules/address-place';
@@ -81,7 +81,7 @@ function obstacleAt(
   topology: TopologySnapshot,
 ): Obstacle | undefined {
   const { host, port } = place;
-  const address = isRelative ? text('port {0}', port) : placeName(place);
+  const address = isRelative ? text('port {0}', port) : hostPort(place);
   const no = (what: Text): Obstacle => ({ isSure: true, what });
   const open = { isSure: false, what: text('{0}, which may not lead to that server from there', address) };
   const isBeside = node !== undefined && needsHostNetwork(from, node);
@@ -92,7 +92,7 @@ function obstacleAt(
   const barrier = node && !isBeside && barrierOf(node);
   if (barrier) return no(text('{0}, but {1}', address, barrier));
   const isReached = walk.redirections.some(
-    (one) => one.outcome === 'reached' && placeName(one.place) === placeName(place),
+    (one) => one.outcome === 'reached' && hostPort(one.place) === hostPort(place),
   );
   if (!node?.container) return isReached && isAddress(host) ? undefined : open;
   if (isRelative && from === 'container') return inside();

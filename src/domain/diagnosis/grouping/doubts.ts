@@ -1,8 +1,9 @@
 import type { Doubt } from '../../model/snapshot';
+import { only } from '../../model/util/group-by';
 import { shareHistory } from '../../topologies/copies/compare-replies';
 import { inOneProject, shareNetwork } from './compose';
 import type { Group } from './group-servers';
-import { familyOf, isLoneClusterNode, isNamedReplica, only } from './intent';
+import { familyOf, isLoneClusterNode, isNamedReplica } from './intent';
 import { historyOf, type ServerRecord } from './sighting';
 
 /**

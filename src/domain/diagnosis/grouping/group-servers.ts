@@ -1,6 +1,7 @@
 import { isAddress, isLocalhost } from '../../model/addresses/addresses';
 import { projectOf } from '../../model/compose-labels';
 import { getOrCreate } from '../../model/util/cache';
+import { only } from '../../model/util/group-by';
 import { shareHistory } from '../../topologies/copies/compare-replies';
 import { AddressResolver, hostToDial } from './address-resolver';
 import { areNeighbors, inOneProject } from './compose';
@@ -16,7 +17,6 @@ import {
   isNamedReplica,
   type Mention,
   missSamePeer,
-  only,
   projectMaster,
   siblingsMaster,
   stoppedService,

@@ -1,6 +1,7 @@
 import { isAddress, isHostAlias, isLocalhost, isPublic } from '../../model/addresses/addresses';
 import { projectOf, serviceOf } from '../../model/compose-labels';
 import { countSlots, SLOT_COUNT, uniteSlots } from '../../model/slot-ranges';
+import { only } from '../../model/util/group-by';
 import { shareHistory } from '../../topologies/copies/compare-replies';
 import { hasAddress, hostnamesOf } from './address-resolver';
 import { areNeighbors, inOneProject, isGuestOf, ownNetworksOf, shareNetwork } from './compose';
@@ -342,5 +343,3 @@ const best = (
   servers: readonly ServerRecord[],
   preferences: readonly Preference[],
 ): ServerRecord | undefined => only(preferences.reduce(narrow, servers));
-
-export const only = <T>(items: readonly T[]): T | undefined => (items.length === 1 ? items[0] : undefined);

@@ -1,8 +1,8 @@
 import { isAddress } from '../../model/addresses/addresses';
 import { getOrCreate } from '../../model/util/cache';
+import { only } from '../../model/util/group-by';
 import type { AddressResolver } from './address-resolver';
 import { areNeighbors } from './compose';
-import { only } from './intent';
 import { type PeerReference, peerReferences } from './peer-references';
 import { historyOf, inContainer, listensOn, type ServerRecord, type Sighting } from './sighting';
 

@@ -1,15 +1,13 @@
 // The commands that we print for servers in pods. We never run them.
 import { isBelow } from '../../model/observed/evidence';
 import type { PodFacts } from '../../model/observed/pod-facts';
-import { shellWord } from '../../model/quoting';
+import { shellLine } from '../../model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 
-const line = (...words: readonly string[]): string => words.map(shellWord).join(' ');
-
 /** Only a command that reads input gets `-i`: with it, kubectl would swallow the lines that are pasted after it. */
 export const execLine = ({ kubectl, name, container }: PodFacts, readsInput = false): string =>
-  line(...kubectl, 'exec', ...(readsInput ? ['-i'] : []), name, '-c', container, '--');
+  shellLine(...kubectl, 'exec', ...(readsInput ? ['-i'] : []), name, '-c', container, '--');
 
 /**
  * Runs the client in a server's own container; the words of a command follow. The password is taken from the container,
@@ -24,31 +22,31 @@ export function podClientLine(
   const { options = [], needsPassword, passwordInPod } = evidence?.client ?? {};
   const words = [...client, ...options];
   if (passwordInPod)
-    return `${execLine(pod, readsInput)} ${line('sh', '-c', `REDISCLI_AUTH=${passwordInPod} exec "$@"`, 'sh', ...words)}`;
-  if (!needsPassword) return `${execLine(pod, readsInput)} ${line(...words)}`;
+    return `${execLine(pod, readsInput)} ${shellLine('sh', '-c', `REDISCLI_AUTH=${passwordInPod} exec "$@"`, 'sh', ...words)}`;
+  if (!needsPassword) return `${execLine(pod, readsInput)} ${shellLine(...words)}`;
   const input = `{ printf '%s\\n' "$REDISCLI_AUTH";${readsInput ? ' cat;' : ''} }`;
   const script = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH; exec "$@"';
-  return `${input} | ${execLine(pod, true)} ${line('sh', '-c', script, 'sh', ...words)}`;
+  return `${input} | ${execLine(pod, true)} ${shellLine('sh', '-c', script, 'sh', ...words)}`;
 }
 
 /** Sets a variable to the password of a master, from its container; undefined if none has it there. */
 export function fetchPassword(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
   for (const { pod, evidence } of masters) {
     const word = evidence?.client?.passwordInPod;
-    if (pod && word) return `${variable}=$(${execLine(pod)} ${line('sh', '-c', `printf %s ${word}`)})`;
+    if (pod && word) return `${variable}=$(${execLine(pod)} ${shellLine('sh', '-c', `printf %s ${word}`)})`;
   }
   return undefined;
 }
 
 export const logLine = ({ kubectl, name, container, waitsFor }: PodFacts, ...options: string[]): string =>
-  line(...kubectl, 'logs', name, '-c', waitsFor ?? container, '--tail', '50', ...options);
+  shellLine(...kubectl, 'logs', name, '-c', waitsFor ?? container, '--tail', '50', ...options);
 
 export const describeLine = ({ kubectl, name }: PodFacts): string =>
-  line(...kubectl, 'describe', 'pod', name);
+  shellLine(...kubectl, 'describe', 'pod', name);
 
 /** @param value undefined removes the label */
 export const labelLine = ({ kubectl, name }: PodFacts, label: string, value: string | undefined): string =>
-  line(
+  shellLine(
     ...kubectl,
     'label',
     'pod',
@@ -58,7 +56,7 @@ export const labelLine = ({ kubectl, name }: PodFacts, label: string, value: str
 
 /** @param patch for a strategic merge, unless it is a list of JSON Patch operations */
 export const patchServiceLine = ({ kubectl }: PodFacts, service: string, patch: object): string =>
-  line(
+  shellLine(
     ...kubectl,
     'patch',
     'service',
@@ -69,7 +67,7 @@ export const patchServiceLine = ({ kubectl }: PodFacts, service: string, patch: 
   );
 
 export const scaleLine = ({ kubectl, owner = '' }: PodFacts, replicas: number): string =>
-  line(...kubectl, 'scale', 'statefulset', owner, '--replicas', String(replicas));
+  shellLine(...kubectl, 'scale', 'statefulset', owner, '--replicas', String(replicas));
 
 /** What may undo commands that are sent to the servers of pods. Undefined if nothing is known to. */
 export function whatUndoes(

@@ -1,10 +1,10 @@
 /** What the user can run in place of a repair that we refuse, and how that is written for a POSIX shell. */
 
 import type { ClientEvidence } from '../../model/observed/evidence';
-import { shellWord } from '../../model/quoting';
+import { shellLine, shellWord } from '../../model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { joinTexts, type Text, text } from '../../model/text';
-import { observedRole } from '../../model/topology';
+import { mastersOf, observedRole } from '../../model/topology';
 import { REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { execLine, fetchPassword, podClientLine, scaleLine } from '../kubernetes/kubectl-lines';
 import { type ManualStep, type NoRepair, PASSWORD, type RepairStep } from './repair-plan';
@@ -95,13 +95,8 @@ export function adviceOf({ next, byHand = [] }: NoRepair, commands: readonly str
 export const adviceWithCommands = (advice: Text, commands: readonly string[]): Text =>
   (commands.length > 0 && joinTexts([advice, ...commands], '\n')) || advice;
 
-export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter((node) => observedRole(node) === 'master');
-
 const nodeOf = (step: { readonly node: string }, { nodes }: TopologySnapshot): NodeSnapshot | undefined =>
   nodes.find(({ id }) => id === step.node);
-
-const line = (...words: readonly string[]): string => words.map(shellWord).join(' ');
 
 /** How the user reaches the engine of a topology from a shell. */
 export const engineOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =>
@@ -109,7 +104,13 @@ export const engineOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =
 
 /** A call of our command line for a topology. */
 export const ownCommand = (topology: TopologySnapshot, command: string, ...args: readonly string[]): string =>
-  line('redis-topology-lab', command, topology.name, ...args, ...(engineOf(topology).engineOptions ?? []));
+  shellLine(
+    'redis-topology-lab',
+    command,
+    topology.name,
+    ...args,
+    ...(engineOf(topology).engineOptions ?? []),
+  );
 
 function linesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
   if (step.kind === 'lab') return [ownCommand(topology, step.command, ...step.args)];
@@ -118,7 +119,9 @@ function linesOf(step: ManualStep, topology: TopologySnapshot): string[] | undef
   if (!node || !client) return undefined;
   switch (step.kind) {
     case 'docker':
-      return client.docker && node.container && [line(...client.docker, ...step.args, node.container.name)];
+      return (
+        client.docker && node.container && [shellLine(...client.docker, ...step.args, node.container.name)]
+      );
     case 'addPod': {
       const pods = new Set(
         topology.nodes.flatMap(({ pod }) => (pod && pod.owner === node.pod?.owner ? pod.uid : [])),
@@ -128,7 +131,7 @@ function linesOf(step: ManualStep, topology: TopologySnapshot): string[] | undef
     case 'saveCopy':
       return copyLines(node, client);
     case 'send': {
-      const words = line(...step.command.filter((word) => word !== PASSWORD));
+      const words = shellLine(...step.command.filter((word) => word !== PASSWORD));
       if (!step.command.includes(PASSWORD)) return [`${clientLine(node, client)} ${words}`];
       // A password comes last, and goes through standard input, where other users cannot see it.
       const variable = step.passwordOf === undefined ? LOGIN : LINK_PASSWORD;
@@ -149,9 +152,9 @@ function clientLine(
 ): string {
   const { container, pod } = node;
   if (pod) return podClientLine(pod, node, [clientProgram(node), '-e'], readsInput);
-  if (!docker || !container) return line('redis-cli', '-e', ...options);
+  if (!docker || !container) return shellLine('redis-cli', '-e', ...options);
   const exec = ['exec', ...(readsInput ? ['-i'] : []), ...(needsPassword ? ['-e', LOGIN] : [])];
-  return line(...docker, ...exec, container.name, clientProgram(node), '-e', ...options);
+  return shellLine(...docker, ...exec, container.name, clientProgram(node), '-e', ...options);
 }
 
 function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undefined {
@@ -164,7 +167,7 @@ function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undef
     return dir && dbfilename
       ? [
           `${clientLine(node, client)} SAVE`,
-          `${execLine(pod)} ${line('cat', `${dir}/${dbfilename}`)} > ${file}`,
+          `${execLine(pod)} ${shellLine('cat', `${dir}/${dbfilename}`)} > ${file}`,
         ]
       : undefined;
   if (!client.docker || !container)
@@ -173,7 +176,7 @@ function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undef
   if (!dir || !dbfilename) return undefined;
   return [
     `${clientLine(node, client)} SAVE`,
-    `${line(...client.docker, 'cp', `${container.name}:${dir}/${dbfilename}`)} ${file}`,
+    `${shellLine(...client.docker, 'cp', `${container.name}:${dir}/${dbfilename}`)} ${file}`,
   ];
 }
 

@@ -5,7 +5,7 @@ import type { Repair } from '../../model/rules/remedy';
 import { withRecreation } from '../../model/rules/restart-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { containerOf, nodeAt, observedRole, rootMaster } from '../../model/topology';
+import { containerOf, nodeAt, observedRole, othersKnownTo, rootMaster, selfPeer } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { SOON_MS } from '../../topologies/create/tls';
 import { nodeRef, pauseCommands, REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
@@ -135,7 +135,7 @@ function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string |
           .filter((c) => c.node.id !== node.id)
           .flatMap((c) => c.view.peers.find((p) => p.id === myId)?.ip || [])
       : snapshot.nodes
-          .flatMap(mentionedBy)
+          .flatMap((one) => [selfPeer(one) ?? [], othersKnownTo(one)].flat())
           .flatMap(({ ip, port }) => (nodeAt(snapshot, ip, port) === node ? ip : []));
   return listed.find(
     (ip) =>
@@ -145,21 +145,6 @@ function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string |
 }
 
 const IP = /^(\d+\.){3}\d+$|:/;
-
-/** Where a node looks for the other nodes of its topology. */
-function mentionedBy({ answer }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel') {
-    return answer.views.flatMap((view) => [
-      { ip: view.masterIp, port: view.masterPort },
-      ...view.replicas,
-      ...view.otherSentinels,
-    ]);
-  }
-  if (answer.kind !== 'data') return [];
-  const { cluster, replication: r } = answer;
-  if (cluster) return cluster.peers;
-  return r.role === 'master' ? r.replicas : [{ ip: r.masterHost, port: r.masterPort }];
-}
 
 /** What still keeps a node from being connected to its cluster or its master. */
 function lacksLink(now: TopologySnapshot, id: string): string | undefined {

@@ -1,3 +1,4 @@
+import { namesOf } from '../../model/node-names';
 import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
@@ -94,7 +95,7 @@ export function planSettleAddition(
   const nodes = (snapshot.joining ?? []).filter((n) => n.addition === addition && n.state === 'abandoned');
   const [first] = nodes;
   if (!first) return noRepair(text('This problem no longer exists.'));
-  const names = nodes.map(({ name }) => name).join(', ');
+  const names = namesOf(nodes);
   const containers = nodes.map(({ container }) => container.name).join(' ');
   const step = {
     kind: 'endAddition',

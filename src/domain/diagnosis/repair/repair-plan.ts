@@ -11,6 +11,7 @@ import { formatSlots, type SlotRange } from '../../model/slot-ranges';
 import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { containerOf, masterOf, observedRole } from '../../model/topology';
+import { distinctBy } from '../../model/util/group-by';
 import type { Overwrite } from '../../topologies/copies/compare-replies';
 import { READ_CERTIFICATES } from '../../topologies/create/tls';
 import { nodeRef, type RedisCommand, type SwitchPlan } from '../../topologies/failover/failover-plan';
@@ -127,9 +128,8 @@ export const plan = (
 });
 
 /** One sentence of each kind, where several steps give up the same. */
-export const onceEach = (sentences: readonly Text[]): Text[] => [
-  ...new Map(sentences.map((sentence) => [sentence.key, sentence])).values(),
-];
+export const onceEach = (sentences: readonly Text[]): Text[] =>
+  distinctBy(sentences, (sentence) => sentence.key);
 
 /**
  * Placeholder for the topology's password in a command. It is replaced only when the command is sent, because plans are

@@ -1,9 +1,11 @@
 import { isAddress, isLocalhost } from '../../model/addresses/addresses';
+import { namesOf } from '../../model/node-names';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../model/parse/sentinel';
 import type { Repair } from '../../model/rules/remedy';
+import { majorityOf } from '../../model/sizes';
 import type { NodeRef, NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { nodeAt, observedRole, onlyMaster, seenByMaster } from '../../model/topology';
+import { dataNodes, mastersOf, nodeAt, onlyMaster, seenByMaster } from '../../model/topology';
 import { nodeRef, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { failingOver } from '../../topologies/failover/plan-failover';
 import { isBeforePromotion, resetCommand } from '../../topologies/failover/sentinel-reset';
@@ -32,21 +34,11 @@ export function planMonitorAnew(
 ): Planned {
   const { masterName } = repair;
   const sentinels = sentinelNodes(snapshot, repair.sentinels);
-  if (sentinels.length === 0)
-    return noRepair(
-      text('No sentinel is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => repair.sentinels.includes(id))),
-    );
+  if (sentinels.length === 0) return noSentinelResponds(snapshot, repair.sentinels);
   const obstacle = sentinelObstacle(snapshot) ?? wouldPromoteAnother(snapshot, masterName, repair.sentinels);
   if (obstacle) return noRepair(obstacle);
   const master = onlyMaster(snapshot);
-  if (!master)
-    return noRepair(
-      text('No master is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ intended }) => intended !== 'sentinel')),
-    );
+  if (!master) return noRepair(text('No master is responding'), undefined, wakeSteps(dataNodes(snapshot)));
   const at = placeToMonitor(snapshot, master);
   if (at.ip === '')
     return noRepair(text('The address at which the other nodes can reach {0} is not known', at.name));
@@ -161,7 +153,7 @@ export function monitoring(
     .flatMap(({ evidence }) => evidence?.monitored ?? [])
     .find(({ name }) => name === masterName)?.failoverTimeoutMs;
   const isOpen = onlyMaster(snapshot)?.evidence?.config?.access.unnamed === 'open';
-  const quorum = settings?.quorum ?? Math.floor(count / 2) + 1;
+  const quorum = settings?.quorum ?? majorityOf(count);
   const set = (option: string, value: string): RedisCommand => ['SENTINEL', 'SET', masterName, option, value];
   return {
     kind: 'command',
@@ -187,12 +179,7 @@ export function planResetSentinels(
 ): Planned {
   const { masterName } = repair;
   const sentinels = sentinelNodes(snapshot, repair.sentinels).filter((s) => sentinelViewOf(s, masterName));
-  if (sentinels.length === 0)
-    return noRepair(
-      text('No sentinel is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => repair.sentinels.includes(id))),
-    );
+  if (sentinels.length === 0) return noSentinelResponds(snapshot, repair.sentinels);
   const obstacle = resetObstacle(snapshot, masterName);
   if (obstacle) return noRepair(obstacle);
   const steps = sentinels.map((s, i): RepairStep => {
@@ -350,10 +337,10 @@ function sentinelObstacle(snapshot: TopologySnapshot): Text | undefined {
   const busy = failingOver(snapshot);
   if (busy !== undefined) return text('{0} is failing over: wait until the failover has finished', busy);
   if (onlyMaster(snapshot)) return undefined;
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   return masters.length === 0
     ? text('No master is responding')
-    : text('More than one node is master: {0}', masters.map((m) => m.name).join(', '));
+    : text('More than one node is master: {0}', namesOf(masters));
 }
 
 /**
@@ -393,12 +380,7 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
   const sentinels = sentinelNodes(snapshot, repair.sentinels);
   const deaf = sentinels.find((s) => !sentinelViewOf(s, repair.masterName));
   if (deaf) return noRepair(text('{0} does not monitor {1}', deaf.name, repair.masterName));
-  if (sentinels.length === 0)
-    return noRepair(
-      text('No sentinel is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => repair.sentinels.includes(id))),
-    );
+  if (sentinels.length === 0) return noSentinelResponds(snapshot, repair.sentinels);
   const steps = sentinels.map(
     (s): RepairStep => ({
       kind: 'command',
@@ -452,7 +434,7 @@ function guardQuorum(
     ...sentinelNodes(snapshot, sentinels).map((s) => sentinelViewOf(s, masterName)?.quorum ?? 0),
   );
   const { spec, nodes } = snapshot;
-  const majority = Math.floor(nodes.filter(({ intended }) => intended === 'sentinel').length / 2) + 1;
+  const majority = majorityOf(nodes.filter(({ intended }) => intended === 'sentinel').length);
   const isRight = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
   if (quorum >= current || isRight) return planned;
   return {
@@ -501,4 +483,9 @@ function isSet(repair: Setting, view: SentinelView): boolean {
       // Sentinels never reveal the password. It is right if the sentinel no longer considers the master down.
       return view.flags.join() === 'master';
   }
+}
+
+function noSentinelResponds({ nodes }: TopologySnapshot, ids: readonly string[]): Planned {
+  const sentinels = nodes.filter(({ id }) => ids.includes(id));
+  return noRepair(text('No sentinel is responding'), undefined, wakeSteps(sentinels));
 }

@@ -1,3 +1,4 @@
+import { isMajority } from '../../model/sizes';
 import type { TimelineEntry } from './entry';
 
 /** An entry as it is kept for other windows, each of which adds what it knows. */
@@ -50,5 +51,5 @@ export function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntr
   const saysMore = other.unique || (!entry.takeover && other.observed.length > observed.length);
   const isItsFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
   if (isItsFailover && told.some(([what]) => PROMOTION.test(what))) return true;
-  return told.length * 2 > observed.length;
+  return isMajority(told.length, observed.length);
 }

@@ -2,7 +2,7 @@ import { fullSyncOf } from '../../model/health/full-sync';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../../model/slot-ranges';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { masterOf, nodeAt, observedRole, ownSlots } from '../../model/topology';
+import { masterOf, nodeAt, observedRole, ownSlots, peersOf } from '../../model/topology';
 import type { Severity } from './entry';
 import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
 
@@ -89,7 +89,7 @@ export function sightingOf(
 
 function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<string, Failing> {
   const failing = new Map<string, Failing>();
-  const peers = node.answer.kind === 'data' ? (node.answer.cluster?.peers ?? []) : [];
+  const peers = peersOf(node);
   for (const { id, ip, port, flags } of peers) {
     const flag = flags.includes('fail') ? 'fail' : flags.includes('fail?') ? 'fail?' : undefined;
     if (!flag) continue;

@@ -20,9 +20,6 @@ export interface ServerUrl {
 export const isUrl = (given: string | undefined): given is string =>
   /^\s*[a-z][\w+-]*:\/\//i.test(given ?? '');
 
-export const placeName = ({ host, port }: Place): string =>
-  `${host.includes(':') ? `[${host}]` : host}:${port}`;
-
 /** Whether this can be dialed. Servers may announce any text. */
 export const isPlace = ({ host, port }: Place): boolean =>
   /^[\w:][\w.:-]*$/.test(host) && port >= 1 && port <= 65_535;

@@ -2,8 +2,8 @@ import { namesOf } from '../node-names';
 import { countSlots, formatSlots, SLOT_COUNT } from '../slot-ranges';
 import { slotOwners } from '../slots/slot-owners';
 import { text } from '../text';
-import { knows, ownSlots, votingMasters } from '../topology';
-import { CLUSTER_MASTERS, MIN_SLOTS, mastersOf, replicasOf } from './nodes';
+import { knows, mastersOf, ownSlots, votingMasters } from '../topology';
+import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf } from './nodes';
 import { linksAreUp } from './replication-goals';
 import { allRespond, type Check, inTurn, mistake, notYet, ofNodes } from './shortcoming';
 

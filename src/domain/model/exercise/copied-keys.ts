@@ -1,7 +1,6 @@
 import type { CopiedKeys, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { dataNodes, keysOf } from '../topology';
-import { mastersOf } from './nodes';
+import { dataNodes, keysOf, mastersOf } from '../topology';
 import { type Check, notYet, ofNodes } from './shortcoming';
 
 /** However many keys a node has when it is next seen as a master. Unlike a replica's count, it changes with no write. */

@@ -13,14 +13,8 @@ export const CLUSTER_MASTERS = 3;
 /** The fewest slots that count as about a third: a quarter of all. */
 export const MIN_SLOTS = 4096;
 
-export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter((node) => observedRole(node) === 'master');
-
 export const replicasOf = (master: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot[] =>
   snapshot.nodes.filter((node) => masterOf(node, snapshot) === master);
-
-export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended === 'sentinel');
 
 export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
   answer.kind === 'sentinel' ? answer.views : [];

@@ -1,7 +1,8 @@
+import { namesOf } from '../node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { keysOf, masterOf, observedRole, rightfulMaster, rootMaster } from '../topology';
-import { linkedMaster, mastersOf, replicasOf } from './nodes';
+import { keysOf, masterOf, mastersOf, observedRole, rightfulMaster, rootMaster } from '../topology';
+import { linkedMaster, replicasOf } from './nodes';
 import { allRespond, type Check, inTurn, mistake, notYet, ofNodes, type Shortcoming } from './shortcoming';
 
 /** A node, the one that it replicates, and so on. */
@@ -44,7 +45,7 @@ function badLink(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] 
       return mistake(
         text(
           'These nodes replicate each other: {0}. Run REPLICAOF NO ONE on the one that should be master.',
-          loop.map(({ name }) => name).join(', '),
+          namesOf(loop),
         ),
         affected,
       );

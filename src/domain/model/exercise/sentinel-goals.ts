@@ -1,9 +1,9 @@
 import { MASTER_NAME } from '../exercise-steps';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { dataNodes, isAt, nodeAt, observedRole, rightfulMaster } from '../topology';
+import { dataNodes, isAt, mastersOf, nodeAt, observedRole, rightfulMaster, sentinelNodes } from '../topology';
 import { hasOwnKey } from './copied-keys';
-import { mastersOf, SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS, sentinelNodes, viewsOf } from './nodes';
+import { SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS, viewsOf } from './nodes';
 import {
   allRespond,
   type Check,

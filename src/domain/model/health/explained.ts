@@ -6,7 +6,7 @@ import { slotsWithout } from '../slot-ranges';
 import { lostSlots, slotOwners } from '../slots/slot-owners';
 import type { Activity, Effects, NodeSnapshot, TopologySnapshot, UnreachableReason } from '../snapshot';
 import { type Text, text } from '../text';
-import { dataNodes, masterOf, nodeAt, observedRole } from '../topology';
+import { dataNodes, masterOf, nodeAt, observedRole, sentinelNodes } from '../topology';
 import { moving } from './effects';
 import { isSilent, nodeHealth } from './node-health';
 import { exitCodeOf, outageOf } from './outage';
@@ -70,7 +70,7 @@ export function explainNode(node: NodeSnapshot, snapshot: TopologySnapshot): Tex
     const master = view && nodeAt(snapshot, view.masterIp, view.masterPort);
     if (answer.tilt || hasFailed(master, snapshot)) return undefined;
     if (view?.quorumVerdict.startsWith('OK')) return anyNode(snapshot, 'switches') ? waiting : undefined;
-    const peers = snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
+    const peers = sentinelNodes(snapshot);
     const isExpected =
       peers.some((peer) => affects(snapshot, peer.id, 'starts', 'stops', 'resets')) &&
       !peers.some((peer) => hasFailed(peer, snapshot));

@@ -3,12 +3,14 @@ import { clientRefusal, turnsUsAway } from '../answers/refusals';
 import { isBeingWired } from '../exercise-steps';
 import { formatDuration } from '../format';
 import { shortStatus } from '../observed/pod-facts';
+import { isMajority } from '../sizes';
 import { formatSlots, type SlotRange } from '../slot-ranges';
 import { lostSlots } from '../slots/slot-owners';
 import type { ContainerFacts, Health, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { nameList, type Text, text } from '../text';
 import {
+  dataNodes,
   isAt,
   isMasterElsewhere,
   leaderOf,
@@ -17,6 +19,7 @@ import {
   observedRole,
   type Shard,
   selfPeer,
+  sentinelNodes,
   topologyStructure,
 } from '../topology';
 import { userAction } from '../user-actions';
@@ -45,7 +48,7 @@ export interface Outage {
 
 /** Undefined while clients can read and write everything, as far as the nodes report. */
 export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
-  const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel');
+  const data = dataNodes(snapshot);
   // A topology that is being created or is stopped as a whole is not an outage.
   if (snapshot.state !== 'complete' || !data.some(isResponding) || isBeingChecked(snapshot)) return undefined;
   if (isBeingWired(snapshot)) return undefined;
@@ -138,11 +141,13 @@ function canTakeOver(node: NodeSnapshot): boolean {
 
 /** A failover needs the quorum, and the votes of a majority of all sentinels. */
 function canSentinelsAct(snapshot: TopologySnapshot): boolean {
-  const all = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const all = sentinelNodes(snapshot);
   const views = all.flatMap(({ answer }) =>
     answer.kind === 'sentinel' && !answer.tilt ? answer.views.slice(0, 1) : [],
   );
-  return views.length * 2 > all.length && views.some(({ quorumVerdict }) => quorumVerdict.startsWith('OK'));
+  return (
+    isMajority(views.length, all.length) && views.some(({ quorumVerdict }) => quorumVerdict.startsWith('OK'))
+  );
 }
 
 /** A node's health as views show it: being stopped is an error if that causes an outage. */

@@ -10,12 +10,14 @@ import type { Health, Level, NodeSnapshot, TopologySnapshot } from '../snapshot'
 import { isReadOnly } from '../sources';
 import { joinTexts, nameList, type Text, text } from '../text';
 import {
+  dataNodes,
   isAloneByChoice,
   isMasterElsewhere,
   masterOf,
   observedRole,
   ownSlots,
   rootMaster,
+  sentinelNodes,
   slotsElsewhere,
   type TopologyStructure,
   topologyStructure,
@@ -35,7 +37,7 @@ import {
 const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 
 function replicationHealth(snapshot: TopologySnapshot): Health {
-  const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel');
+  const data = dataNodes(snapshot);
   const masters = data.filter((n) => observedRole(n) === 'master' && !isBeingDemoted(n, snapshot));
   const trouble = troubles(data, snapshot);
   const master = masters[0] ?? data.find((n) => isMasterElsewhere(n, snapshot));
@@ -67,7 +69,7 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
 
 /** Health of the sentinels as a group. */
 function sentinelHealth(snapshot: TopologySnapshot): Health {
-  const all = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const all = sentinelNodes(snapshot);
   const sentinels = all.filter((n) => !isMerelyUnasked(n, snapshot));
   if (sentinels.length === 0 && all.length > 0) return health('ok', text('no sentinel was queried'));
   const well = sentinels.filter((n) => nodeHealth(n, snapshot).level === 'ok');

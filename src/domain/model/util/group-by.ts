@@ -9,3 +9,10 @@ export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T
   }
   return [...groups.values()];
 }
+
+/** One item for each key, in order of appearance. Of items with the same key, the last one stays. */
+export const distinctBy = <T>(items: readonly T[], keyOf: (item: T) => unknown): T[] => [
+  ...new Map(items.map((item) => [keyOf(item), item])).values(),
+];
+
+export const only = <T>(items: readonly T[]): T | undefined => (items.length === 1 ? items[0] : undefined);

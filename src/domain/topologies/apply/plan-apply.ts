@@ -121,10 +121,7 @@ export function planApply(running: Running, goal: Goal, tried: readonly WantedSe
   const { topology } = running;
   const known = differencesFrom(topology, goal);
   // A node may have the wanted value without having saved it.
-  const edited = [
-    ...changedDirectives(goal.current, goal.wanted),
-    ...(topology.unfinishedChange?.directives ?? []),
-  ];
+  const edited = editedDirectives(topology, goal);
   const isKnown = ({ name }: WantedSetting): boolean =>
     edited.includes(name) || known.some(({ field }) => field === FIELD_OF_DIRECTIVE.get(name));
   const differing = settings.filter((setting) => differs(running.data, setting.name, wantedValue(setting)));
@@ -270,3 +267,9 @@ function lossesOf({ memory }: Running, size: readonly SizeStep[], values: Values
     .filter(([name]) => !move?.drained.some((node) => node.name === name))
     .flatMap(([name, now]) => memoryLoss(name, now, values, incoming(now)) ?? []);
 }
+
+/** The directives that the user has changed, now or in a change that did not finish. */
+export const editedDirectives = ({ unfinishedChange }: TopologySnapshot, goal: Goal): string[] => [
+  ...changedDirectives(goal.current, goal.wanted),
+  ...(unfinishedChange?.directives ?? []),
+];

@@ -1,24 +1,9 @@
-import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import { nodeAt } from '../../model/topology';
+import type { TopologySnapshot } from '../../model/snapshot';
+import { nodeAt, othersKnownTo } from '../../model/topology';
 
 interface Address {
   readonly ip: string;
   readonly port: number;
-}
-
-function othersKnownTo({ answer }: NodeSnapshot): readonly Address[] {
-  if (answer.kind === 'sentinel')
-    return answer.views.flatMap((view) => [
-      { ip: view.masterIp, port: view.masterPort },
-      ...view.replicas,
-      ...view.otherSentinels,
-    ]);
-  if (answer.kind !== 'data') return [];
-  const { cluster, replication } = answer;
-  if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
-  return replication.role === 'master'
-    ? replication.replicas
-    : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
 
 const unlistedServers = (topology: TopologySnapshot): Address[] =>

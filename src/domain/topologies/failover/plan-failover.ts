@@ -4,10 +4,11 @@ import { isStopped } from '../../model/capabilities';
 import { formatBytes } from '../../model/format';
 import { fullSyncOf } from '../../model/health/full-sync';
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
-import { majorityOf } from '../../model/sizes';
+import { isMajority, majorityOf } from '../../model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import {
+  isLocked,
   keysOf,
   lagBytes,
   masterOf,
@@ -15,6 +16,7 @@ import {
   observedRole,
   offsetOf,
   type Shard,
+  sentinelNodes,
   topologyStructure,
   votingMasters,
 } from '../../model/topology';
@@ -44,7 +46,6 @@ import {
   switchSteps,
 } from './failover-plan';
 import { newMasterRef } from './master-address';
-import { isLocked } from './unaccounted';
 
 /** The replicas of a shard, the best successor first. Those that cannot take over come last, with the reason. */
 export function candidates(shard: Shard, snapshot: TopologySnapshot): Candidate[] {
@@ -103,7 +104,7 @@ export function shardFor(snapshot: TopologySnapshot, nodeId: string | undefined)
 function mostMastersAnswer(snapshot: TopologySnapshot): boolean {
   const { shards } = topologyStructure(snapshot);
   const alive = shards.filter((s) => s.master && observedRole(s.master) === 'master').length;
-  return alive * 2 > shards.length;
+  return isMajority(alive, shards.length);
 }
 
 /**
@@ -182,7 +183,7 @@ function planSwitch(
 ): FailoverPlan {
   const hold = holdMethod(snapshot, master);
   if (!hold) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
-  const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const sentinels = sentinelNodes(snapshot);
   const others = shard.replicas.filter((r) => r.id !== chosen.id);
   const isThere = (n: NodeSnapshot) => n.answer.kind === 'data' || n.answer.kind === 'sentinel';
   const absent = [...others, ...sentinels].filter((n) => !isThere(n)).map(nodeRef);
@@ -252,7 +253,7 @@ function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Tex
   );
   if (new Set(masters).size > 1) return text('The sentinels disagree about the master');
   const known = Math.max(...views.map((v) => v.view.otherSentinels.length + 1));
-  if (views.length * 2 <= known)
+  if (!isMajority(views.length, known))
     return text('Only {0} of {1} sentinels are responding, which is not a majority', views.length, known);
   const runId = master.answer.kind === 'data' && master.answer.server.runId;
   return masters[0] === master.id || views[0]?.view.masterRunId === runId
@@ -346,7 +347,7 @@ function promotion(
   const save = saveRoleCommand(snapshot);
   const method = promoteMethodFor(snapshot);
   const family = [...shard.replicas, ...(shard.master ? [shard.master] : [])].filter((n) => n.id !== node.id);
-  const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+  const sentinels = sentinelNodes(snapshot);
   const others = family.filter((n) => n.answer.kind === 'data').map(nodeRef);
   const old = masterOf(node, snapshot);
   // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.

@@ -2,11 +2,13 @@ import { Failure } from '../../model/failure';
 import { sentinelViews } from '../../model/health/node-health';
 import type { ListedClient } from '../../model/parse/client-list';
 import { nothingChanged } from '../../model/partly-done';
+import { isMajority } from '../../model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import {
   findNodeByName,
   hostOf,
+  isLocked,
   isMasterElsewhere,
   masterOf,
   nodeAt,
@@ -14,10 +16,6 @@ import {
   topologyStructure,
 } from '../../model/topology';
 import { userAction } from '../../model/user-actions';
-
-/** Whether a server runs, and takes part in its topology, but does not accept our login. */
-export const isLocked = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'unreachable' && answer.reason === 'auth';
 
 /** Stops an operation that depends on what these nodes would say. @throws Failure if one of them is locked */
 export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
@@ -40,7 +38,7 @@ export function unaskedInPromotion(snapshot: TopologySnapshot, replicaId: string
   const { shards } = topologyStructure(snapshot);
   const replica = findNodeByName(snapshot, replicaId);
   // Locked masters of other shards would count as lost, and be denied their vote.
-  const hasVoters = shards.filter(({ master }) => master).length * 2 > shards.length;
+  const hasVoters = isMajority(shards.filter(({ master }) => master).length, shards.length);
   const concerned = shards.filter(
     ({ master, replicas }) => replicas.includes(replica) || (!master && !hasVoters),
   );
@@ -100,7 +98,9 @@ export function uninformedSentinels(
   snapshot: TopologySnapshot,
 ): SentinelClient[] {
   const views = sentinelViews(snapshot).map(({ view }) => view);
-  const hasMajority = views.every(({ otherSentinels }) => views.length * 2 > otherSentinels.length + 1);
+  const hasMajority = views.every(({ otherSentinels }) =>
+    isMajority(views.length, otherSentinels.length + 1),
+  );
   const isDown = (node: NodeSnapshot | undefined): boolean =>
     node?.container !== undefined && node.intended === 'sentinel' && !observedRole(node) && !isLocked(node);
   const ids = [

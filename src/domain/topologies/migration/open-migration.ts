@@ -1,7 +1,16 @@
 import { slotsInBoth } from '../../model/slot-ranges';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../model/topology';
+import {
+  epochOf,
+  hostOf,
+  masterOf,
+  mastersOf,
+  observedRole,
+  ownSlots,
+  peersOf,
+  selfPeer,
+} from '../../model/topology';
 import { userAction } from '../../model/user-actions';
 import { getOrCreate } from '../../model/util/cache';
 
@@ -31,7 +40,7 @@ interface UnfinishedSlot {
 
 /** All slots that any node reports as open, in ascending order. Misses those known only to nodes that do not answer. */
 export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   const found = new Map<number, { migrating: OpenEnd[]; importing: OpenEnd[]; echoes: string[] }>();
   const endsOf = (slot: number) => {
     return getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
@@ -59,7 +68,7 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
  * discard any keys sent to it.
  */
 export function replacedImporters(snapshot: TopologySnapshot): NodeSnapshot[] {
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
     epochOf(other) > epochOf(node) && slotsInBoth(ownSlots(other), ownSlots(node)).length > 0;
   return masters
@@ -100,8 +109,6 @@ function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot |
   const claims = (n: NodeSnapshot) => selfPeer(n)?.slots.some(([a, b]) => a <= slot && slot <= b);
   return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
 }
-
-const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
 
 const viewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
   answer.kind === 'data' ? answer.cluster : undefined;
@@ -172,9 +179,7 @@ const receiver = (receivers: readonly string[], wanted: string | undefined) =>
 
 /** Whether a cluster id belongs to a node that still has a container. A removed node holds no keys. */
 function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {
-  const place = snapshot.nodes
-    .flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster?.peers ?? []) : []))
-    .find((p) => p.id === clusterId);
+  const place = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
   return snapshot.nodes.some((n) => n.port === place?.port && hostOf(n) === place.ip);
 }
 

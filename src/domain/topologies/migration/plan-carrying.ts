@@ -1,6 +1,7 @@
 /** Each master has its own function libraries and search indexes, and clients expect them wherever their keys are. */
 
 import { type Text, text } from '../../model/text';
+import { distinctBy } from '../../model/util/group-by';
 import type { MoveMethod } from './migration-progress';
 
 export interface Library {
@@ -116,9 +117,7 @@ const indexLoss = (indexes: readonly string[], { name }: BesideKeys): Text =>
     name,
   );
 
-const distinctTexts = (texts: readonly Text[]): Text[] => [
-  ...new Map(texts.map((one) => [JSON.stringify(one), one])).values(),
-];
+const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, (one) => JSON.stringify(one));
 
 export const AVOID_CARRYING_LOSS: Text = text(
   'First give the masters the same libraries (FUNCTION LOAD REPLACE) and search indexes (FT.CREATE).',

@@ -3,6 +3,7 @@ import {
   countSlots,
   eachSlot,
   formatSlots,
+  includesSlot,
   rangesOf,
   SLOT_COUNT,
   type SlotRange,
@@ -272,7 +273,7 @@ export function planMoveSlot(masters: readonly MasterSlots[], { key, to }: MoveS
   const target = masters.find((h) => h.id === to);
   if (!target) return noSuchMaster();
   const slot = keySlot(key);
-  const owner = masters.find((h) => h.slots.some(([first, last]) => first <= slot && slot <= last));
+  const owner = masters.find((h) => includesSlot(h.slots, slot));
   if (!owner) return noMovePlan(text('Slot {0} is unassigned.', slot));
   const moves = owner === target ? [] : [{ from: owner.id, to, slots: [[slot, slot] as const] }];
   return planOf(masters, moves, text('{0} already serves slot {1}.', target.name, slot));

@@ -1,8 +1,10 @@
 import type { ConfigChange } from '../../model/config/edit';
 import { sentinelViews } from '../../model/health/node-health';
+import { namesOf } from '../../model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { render, type Text, text } from '../../model/text';
 import { isReached, observedRole, topologyStructure } from '../../model/topology';
+import { distinctBy } from '../../model/util/group-by';
 import { successorIn } from '../failover/plan-failover';
 
 /** What is different about the nodes after a rolling restart. */
@@ -25,9 +27,7 @@ export interface RestartCheck {
 }
 
 /** Each shard and each step has its notes, and many say the same. */
-export const distinctTexts = (notes: readonly Text[]): Text[] => [
-  ...new Map(notes.map((note) => [render(note), note])).values(),
-];
+export const distinctTexts = (notes: readonly Text[]): Text[] => distinctBy(notes, render);
 
 /** Podman lists images with their registry and tag. */
 const shortImage = (image: string): string =>
@@ -112,7 +112,7 @@ export function describeRestart(topology: TopologySnapshot, change: NodeChange):
   const lone = loneMasters(topology);
   const masters = pending.filter((node) => observedRole(node) === 'master');
   const about = (nodes: readonly NodeSnapshot[], say: (names: string) => Text): Text[] =>
-    nodes.length === 0 ? [] : [say(nodes.map(({ name }) => name).join(', '))];
+    nodes.length === 0 ? [] : [say(namesOf(nodes))];
   return [
     ...about(stoppedNodes(topology), (names) => text('Stopped nodes are started first: {0}.', names)),
     ...about(

@@ -1,11 +1,12 @@
 import { isLoadingData } from '../../model/answers/node-answers';
 import { monitoredName } from '../../model/health/node-health';
+import { namesOf } from '../../model/node-names';
 import { quorumRemarks } from '../../model/sizes';
 import { openSlots, slotOwners } from '../../model/slots/slot-owners';
 import type { IntendedRole, TopologySnapshot } from '../../model/snapshot';
 import { defaultSpec, type SentinelSpec, type Spec } from '../../model/spec';
 import { type Text, text } from '../../model/text';
-import { hostOf, observedRole } from '../../model/topology';
+import { hostOf, mastersOf, observedRole, sentinelNodes } from '../../model/topology';
 import { placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
 import { machineToWaitFor } from '../create/unseen-machines';
@@ -68,10 +69,7 @@ function general(snapshot: TopologySnapshot, request: AdditionRequest): Text | u
     return text('{0} was not created by this extension, so nodes cannot be added to it here', name);
   if (state !== 'complete' || !spec) return text('{0} is incomplete', name);
   if (joining.length > 0)
-    return text(
-      '{0} is still being added. First finish adding it, or remove it',
-      joining.map((n) => n.name).join(', '),
-    );
+    return text('{0} is still being added. First finish adding it, or remove it', namesOf(joining));
   if (request.kind === 'sentinels' && request.count < 1) return text('At least 1 sentinel.');
   if (nodes.length + requestedNodes(request) > MAX_NODES)
     return text('At most {0} nodes on one engine.', MAX_NODES);
@@ -93,7 +91,7 @@ function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
       silent.name,
     );
   if (snapshot.shape === 'cluster') return clusterObstacle(snapshot);
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   if (masters.length !== 1)
     return text('{0} nodes claim to be master, but there must be exactly one master', masters.length);
   const busy = failingOver(snapshot);
@@ -346,7 +344,7 @@ function remarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
     case 'replica':
       return [text('The new replica gets a copy of its master’s data.')];
     case 'sentinels': {
-      const present = snapshot.nodes.filter((n) => n.intended === 'sentinel').length;
+      const present = sentinelNodes(snapshot).length;
       const changed = present === 0 ? [text('{0} becomes a Sentinel topology', snapshot.name)] : [];
       return [...changed, ...quorumRemarks(present + request.count, request.quorum)];
     }

@@ -1,4 +1,5 @@
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
+import { namesOf } from '../../model/node-names';
 import { majorityOf, quorumRemarks } from '../../model/sizes';
 import { countSlots, formatSlots, type SlotRange } from '../../model/slot-ranges';
 import type { Move } from '../../model/slots/move';
@@ -8,6 +9,7 @@ import { type Text, text } from '../../model/text';
 import {
   containerOf,
   hostOf,
+  mastersOf,
   observedRole,
   ownSlots,
   type Shard,
@@ -131,7 +133,7 @@ function clusterDeparture(
   remarks: readonly Text[],
 ): RemovalPlan {
   const ids = leavers.flatMap((n) => (n.answer.kind === 'data' ? (n.answer.cluster?.myId ?? []) : []));
-  const names = leavers.map((l) => l.name).join(', ');
+  const names = namesOf(leavers);
   const others = snapshot.nodes.filter((n) => !leavers.includes(n) && observedRole(n) !== undefined);
   const forgetting = {
     what: text('Each of the {0} other nodes forgets {1}', others.length, names),
@@ -180,7 +182,7 @@ function departure(
 /** Makes each responding sentinel monitor the master anew, one after another. */
 function forgettingSentinels(snapshot: TopologySnapshot, leavers: readonly NodeSnapshot[]): FailoverStep[] {
   const name = monitoredName(snapshot);
-  const names = leavers.map((l) => l.name).join(', ');
+  const names = namesOf(leavers);
   return snapshot.nodes
     .filter((n) => observedRole(n) === 'sentinel' && !leavers.includes(n))
     .map((s) => ({
@@ -192,7 +194,7 @@ function forgettingSentinels(snapshot: TopologySnapshot, leavers: readonly NodeS
 
 /** Notes about remaining nodes that do not respond. They will still know the removed node when they come back. */
 function deafRemarks({ nodes }: TopologySnapshot, leavers: readonly NodeSnapshot[]): Text[] {
-  const names = leavers.map((l) => l.name).join(', ');
+  const names = namesOf(leavers);
   return nodes
     .filter((n) => observedRole(n) === undefined && !leavers.includes(n))
     .map((n) => text('{0} is not responding, so it will still list {1} when it comes back', n.name, names));
@@ -200,7 +202,7 @@ function deafRemarks({ nodes }: TopologySnapshot, leavers: readonly NodeSnapshot
 
 /** The ways to remove a data node from a replication or Sentinel topology. */
 function groupRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   if (masters.length !== 1)
     return {
       kind: 'cannot',
@@ -332,10 +334,7 @@ function obstacle(snapshot: TopologySnapshot): Text | undefined {
     return text('{0} was not created by this extension, so its nodes cannot be removed here', name);
   if (state !== 'complete') return text('{0} is incomplete', name);
   if (joining.length > 0)
-    return text(
-      '{0} is still being added. First finish adding it, or remove it',
-      joining.map((n) => n.name).join(', '),
-    );
+    return text('{0} is still being added. First finish adding it, or remove it', namesOf(joining));
   const busy = failingOver(snapshot);
   return busy === undefined ? undefined : text('{0} is already failing over', busy);
 }
@@ -384,7 +383,7 @@ function sentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Remova
       kind: 'cannot',
       why: text('{0} is the last sentinel: the master would no longer be monitored', node.name),
     };
-  const masters = snapshot.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(snapshot);
   if (masters.length !== 1)
     return {
       kind: 'cannot',

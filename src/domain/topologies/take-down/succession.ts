@@ -2,8 +2,9 @@
 
 import { sentinelViews } from '../../model/health/node-health';
 import { HELD, type Hold } from '../../model/observed/hold';
+import { chosenByMost } from '../../model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import { nodeAt, selfPeer } from '../../model/topology';
+import { nodeAt, peersOf, selfPeer } from '../../model/topology';
 import { failingOver, shardFor } from '../failover/plan-failover';
 
 /** The master of a node's shard, if it responds and nobody is about to replace it. */
@@ -18,7 +19,7 @@ export function trustedMasterOf(node: NodeSnapshot, topology: TopologySnapshot):
   );
   // A replica stands for election for as long as it has its master marked as failed, even if that master is back.
   const id = selfPeer(master)?.id;
-  const peers = node.answer.kind === 'data' ? (node.answer.cluster?.peers ?? []) : [];
+  const peers = peersOf(node);
   const hasFailed = peers.some((peer) => peer.id === id && peer.flags.includes('fail'));
   return isDoubted || hasFailed ? undefined : master;
 }
@@ -55,5 +56,5 @@ export function isInEffect({ setting, masterName }: Hold, node: NodeSnapshot): b
 /** The node that most responding sentinels take for the master, whether it responds or not. */
 export function namedBySentinels(topology: TopologySnapshot): NodeSnapshot | undefined {
   const named = sentinelViews(topology).map(({ view }) => nodeAt(topology, view.masterIp, view.masterPort));
-  return named.find((node) => named.filter((other) => other === node).length * 2 > named.length);
+  return chosenByMost(named);
 }

@@ -16,7 +16,7 @@ import { majorityOf, quorumRemarks } from '../../../domain/model/sizes';
 import { countSlots } from '../../../domain/model/slot-ranges';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../../domain/model/snapshot';
 import { type Text, text } from '../../../domain/model/text';
-import { topologyStructure } from '../../../domain/model/topology';
+import { sentinelNodes, topologyStructure } from '../../../domain/model/topology';
 import { planMoves } from '../../../domain/topologies/migration/plan-migration';
 import type { RemovalPlan } from '../../../domain/topologies/scaling/plan-removal';
 import { allTopologies, ensureListed } from '../../../monitor/known-topologies';
@@ -54,7 +54,7 @@ export const addSentinelCommand: Command = async (from, args) => {
 };
 
 async function askQuorum(topology: TopologySnapshot): Promise<number> {
-  const sentinels = 1 + topology.nodes.filter((n) => n.intended === 'sentinel').length;
+  const sentinels = 1 + sentinelNodes(topology).length;
   const [present] = sentinelViews(topology);
   const kept = present?.view.quorum ?? majorityOf(sentinels);
   const advised = majorityOf(sentinels);

@@ -1,6 +1,7 @@
 import type { ProgramImpact } from '../../../model/observed/program-impact';
 import type { Shape } from '../../../model/spec';
 import { joinTexts, type Text, text } from '../../../model/text';
+import { distinctBy } from '../../../model/util/group-by';
 import { isUnnamed, programTitle } from '../program-impact';
 import { type Recognized, recognize } from './catalog';
 import { fixesOf } from './causes';
@@ -35,7 +36,7 @@ export function adviceFor(
 ): Advice[] {
   const title = programTitle(program, others);
   const all = failedClients(program).flatMap((client) => stepsFor(client, shape, recognize(client)));
-  const steps = [...new Map(all.map((step) => [JSON.stringify(step), step])).values()];
+  const steps = distinctBy(all, (step) => JSON.stringify(step));
   const cause = steps.find(({ why, isDetail }) => why && !isDetail);
   return steps.map((step, i) => {
     const { why, sentences, line, isDetail } = step;

@@ -1,5 +1,6 @@
 /** A creation, an addition or a change whose process has ended before it was done. */
 
+import { namesOf } from '../../../model/node-names';
 import { advise, repairWith } from '../../../model/rules/remedy';
 import type { Rule } from '../../../model/rules/rule';
 import { text } from '../../../model/text';
@@ -43,7 +44,7 @@ export const unfinishedAddition: Rule = {
       ({ addition }) => addition,
     ).map((nodes) => ({
       about: nodes[0].id,
-      what: text('Adding {0} was interrupted', nodes.map(({ name }) => name).join(', ')),
+      what: text('Adding {0} was interrupted', namesOf(nodes)),
       why: text('Until that is finished or undone, no node can be added or removed, and no change applied.'),
       nodes: [],
       evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),

@@ -2,6 +2,7 @@ import { isReached } from '../../../model/answers/peer-reports';
 import { isMerelyUnasked } from '../../../model/health/node-health';
 import { someNames } from '../../../model/node-names';
 import { replicasIn, shardsIn } from '../../../model/rules/rule';
+import { isMajority } from '../../../model/sizes';
 import type { ClusterPeer, TopologySnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
 import { isMasterElsewhere, nodeAt, ownSlots } from '../../../model/topology';
@@ -37,7 +38,7 @@ const isHaltedPeer = ({ id, ip, port }: ClusterPeer, snapshot: TopologySnapshot)
 /** Whether a master has just halted, and enough are left to elect its successor. */
 function isElectionDue(snapshot: TopologySnapshot): boolean {
   const { all, up, halted } = votersIn(snapshot);
-  return halted.length > 0 && up.length * 2 > all.length;
+  return halted.length > 0 && isMajority(up.length, all.length);
 }
 
 const majority: Definition = {
@@ -54,7 +55,7 @@ const majority: Definition = {
     if (isElectionDue(snapshot)) return MASTER_HALTED;
     const { all, up, halted } = votersIn(snapshot);
     const left = halted.length > 0 ? up.length : Math.max(0, up.length - 1);
-    return left * 2 > all.length
+    return isMajority(left, all.length)
       ? undefined
       : { outcome: 'violated', reason: text('{0} of {1} masters would be left', left, all.length) };
   },

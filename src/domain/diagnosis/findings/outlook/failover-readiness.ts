@@ -5,7 +5,7 @@ import { evidenceLine, idsOf, type Match, type Rule, saidOnce, shardsIn } from '
 import type { NodeSnapshot, TopologySnapshot } from '../../../model/snapshot';
 import { sourceCan } from '../../../model/sources';
 import { text } from '../../../model/text';
-import { hasChosenNodes, ownSlots, selfPeer } from '../../../model/topology';
+import { dataNodes, hasChosenNodes, ownSlots, selfPeer } from '../../../model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../topologies/create/validate-spec';
 import { loginMismatch } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
@@ -121,7 +121,7 @@ export const noReplica: Rule = {
   repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
-    const [only, ...others] = snapshot.nodes.filter(({ intended }) => intended !== 'sentinel');
+    const [only, ...others] = dataNodes(snapshot);
     if (only?.answer.kind !== 'data' || others.length > 0 || opinionsIn(snapshot).length === 0) return [];
     const { replication } = only.answer;
     if (replication.role !== 'master' || replication.replicas.length > 0) return [];

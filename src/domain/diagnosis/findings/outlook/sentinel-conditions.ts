@@ -2,9 +2,10 @@ import { isAddress } from '../../../model/addresses/addresses';
 import { isDown } from '../../../model/answers/peer-reports';
 import { isWaitingToRetry } from '../../../model/health/failover-progress';
 import { type Finding, replicasIn } from '../../../model/rules/rule';
+import { isMajority } from '../../../model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
-import { dataNodes, nodeAt, observedRole } from '../../../model/topology';
+import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../../model/topology';
 import { knownSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 import { commandsFor, usersOn } from '../servers/blocked-commands';
 import {
@@ -21,9 +22,6 @@ import {
   withoutHalted,
   writes,
 } from './common-conditions';
-
-const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended === 'sentinel');
 
 const sentinelsThat = (
   snapshot: TopologySnapshot,
@@ -63,7 +61,7 @@ function missingVoters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const areAllKnown = opinions.length + halted.length === all.length;
   const hasVotes = ({ view }: MonitoringSentinel): boolean => {
     const voters = Math.max(knownSentinels(view), all.length) - halted.length;
-    return voters * 2 > knownSentinels(view) && (!areAllKnown || voters >= view.quorum);
+    return isMajority(voters, knownSentinels(view)) && (!areAllKnown || voters >= view.quorum);
   };
   return opinions.some(hasVotes) ? [] : halted;
 }

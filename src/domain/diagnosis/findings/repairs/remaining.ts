@@ -5,7 +5,7 @@ import { isOwnersChoice } from '../../../model/rules/owners-choice';
 import { currentFinding, type Finding } from '../../../model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../model/snapshot';
 import { type Text, text } from '../../../model/text';
-import { observedRole, onlyMaster } from '../../../model/topology';
+import { observedRole, onlyMaster, sentinelNodes } from '../../../model/topology';
 import { ALL_RULES } from '../evaluate-rules';
 
 /** What a second examination found after a repair. */
@@ -93,7 +93,7 @@ function seeTheirMaster(snapshot: TopologySnapshot): boolean {
     masterRunId === master.server.runId &&
     !flags.includes('disconnected') &&
     !failoverState;
-  return snapshot.nodes
-    .filter(({ intended }) => intended === 'sentinel')
-    .every(({ answer }) => answer.kind === 'sentinel' && answer.views.every(isConnected));
+  return sentinelNodes(snapshot).every(
+    ({ answer }) => answer.kind === 'sentinel' && answer.views.every(isConnected),
+  );
 }

@@ -1,6 +1,7 @@
 import { someNames } from '../../../model/node-names';
 import { advise } from '../../../model/rules/remedy';
 import { evidenceLine, idsOf, observation, type Rule, replicasIn, shardsIn } from '../../../model/rules/rule';
+import { majorityOf } from '../../../model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
 import { masterOf, nodeAt } from '../../../model/topology';
@@ -43,7 +44,7 @@ export const sentinelsWithMaster: Rule = {
     );
     const lost = opinions.map(({ node }) => node).filter((node) => stopsWith(node, master));
     const known = Math.max(knownSentinels(view), opinions.length);
-    const needed = Math.max(view.quorum, Math.floor(known / 2) + 1);
+    const needed = Math.max(view.quorum, majorityOf(known));
     if (!survives || lost.length === 0 || known - lost.length >= needed || needed > known) return [];
     return [
       {

@@ -19,7 +19,14 @@ import {
 import { symptomsOfLostReplica } from '../../../model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
-import { isMasterElsewhere, keysOf, masterOf, observedRole, rightfulMaster } from '../../../model/topology';
+import {
+  dataNodes,
+  isMasterElsewhere,
+  keysOf,
+  masterOf,
+  observedRole,
+  rightfulMaster,
+} from '../../../model/topology';
 import { groupBy } from '../../../model/util/group-by';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
@@ -103,7 +110,7 @@ export const noMaster: Rule = {
   // start.
   afterMs: 15_000,
   find: (snapshot) => {
-    const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel');
+    const data = dataNodes(snapshot);
     const replicas = replicasIn(snapshot);
     if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
     if (data.some((n) => observedRole(n) === 'master' || isMasterElsewhere(n, snapshot))) return [];

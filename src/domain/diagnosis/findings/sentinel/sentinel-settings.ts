@@ -14,10 +14,11 @@ import {
   wakeNodes,
 } from '../../../model/rules/rule';
 import { SENTINELS_WITHOUT_MASTER } from '../../../model/rules/symptoms';
+import { majorityOf } from '../../../model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../model/snapshot';
 import type { SentinelSpec } from '../../../model/spec';
 import { type Text, text } from '../../../model/text';
-import { masterOf, observedRole } from '../../../model/topology';
+import { masterOf, observedRole, sentinelNodes } from '../../../model/topology';
 import { loginMismatch } from '../../links/handshake';
 import type { Mismatch } from '../../links/link';
 import { commandOn } from '../next-step';
@@ -181,7 +182,7 @@ export const noQuorum: Rule = {
         nodes: idsOfSentinels(without),
         evidence: without.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
         remedy:
-          wakeNodes(snapshot.nodes.filter((n) => n.intended === 'sentinel')) ??
+          wakeNodes(sentinelNodes(snapshot)) ??
           advise(
             text(
               'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
@@ -303,7 +304,7 @@ export const quorumTooLarge: Rule = {
     const [first] = wrong;
     if (!first) return [];
     const count = knownSentinels(first.view);
-    const present = snapshot.nodes.filter((n) => n.intended === 'sentinel');
+    const present = sentinelNodes(snapshot);
     const chosen = sentinelSpecOf(snapshot)?.quorum;
     return [
       {
@@ -330,7 +331,7 @@ export const quorumTooLarge: Rule = {
             kind: 'setQuorum',
             sentinels: idsOfSentinels(wrong),
             masterName: first.view.masterName,
-            quorum: chosen !== undefined && chosen <= count ? chosen : Math.floor(count / 2) + 1,
+            quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
           }),
       },
     ];
@@ -378,7 +379,7 @@ export const tooFewSentinels: Rule = {
   afterMs: 5000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
-    const made = snapshot.nodes.filter((n) => n.intended === 'sentinel').length;
+    const made = sentinelNodes(snapshot).length;
     const most = Math.max(made, ...opinions.map(({ view }) => knownSentinels(view)));
     if (opinions.length === 0 || most >= 3) return [];
     return [

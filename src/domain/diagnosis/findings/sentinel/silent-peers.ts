@@ -16,7 +16,7 @@ import {
 import type { SentinelEntry, SentinelPeer, SentinelView, TopologySnapshot } from '../../../model/snapshot';
 import { isListed } from '../../../model/sources';
 import { type Text, text } from '../../../model/text';
-import { isAt } from '../../../model/topology';
+import { isAt, sentinelNodes } from '../../../model/topology';
 import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { Unreached } from '../../links/unreached';
@@ -206,9 +206,7 @@ export const staleSentinels: Rule = {
       severity: 'info',
       explains: [
         ...(match.explains ?? []),
-        ...(wakeNodes(snapshot.nodes.filter((n) => n.intended === 'sentinel'))
-          ? []
-          : [{ rules: ['no-quorum'] as const }]),
+        ...(wakeNodes(sentinelNodes(snapshot)) ? [] : [{ rules: ['no-quorum'] as const }]),
       ],
     })),
 };

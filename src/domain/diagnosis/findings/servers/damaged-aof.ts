@@ -1,7 +1,7 @@
 // Nobody can open a shell in a container that does not stay up, so a second pod mounts its volume.
 
 import type { PodFacts } from '../../../model/observed/pod-facts';
-import { shellWord } from '../../../model/quoting';
+import { shellLine, shellWord } from '../../../model/quoting';
 import { advise } from '../../../model/rules/remedy';
 import type { Match } from '../../../model/rules/rule';
 import { replicasOf } from '../../../model/rules/symptoms';
@@ -11,8 +11,6 @@ import { keysOf } from '../../../model/topology';
 import { execLine } from '../../kubernetes/kubectl-lines';
 import { commandsOf, send } from '../../repair/by-hand';
 import { noRepair } from '../../repair/repair-plan';
-
-const line = (...words: readonly string[]): string => words.map(shellWord).join(' ');
 
 const rescueName = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;
 
@@ -25,7 +23,16 @@ function withFile(pod: PodFacts, file: string, script: string, ...options: strin
     ['/', '/*/'].map((between) => `${shellWord(folder)}${between}${file}`),
   );
   const find = `for f in ${places.join(' ')}; do [ -f "$f" ] && break; done`;
-  return line(...pod.kubectl, 'exec', ...options, rescueName(pod), '--', 'sh', '-c', `${find}; ${script}`);
+  return shellLine(
+    ...pod.kubectl,
+    'exec',
+    ...options,
+    rescueName(pod),
+    '--',
+    'sh',
+    '-c',
+    `${find}; ${script}`,
+  );
 }
 
 /**
@@ -52,7 +59,7 @@ function fromReplica(
   const { dir, dbfilename } = replica.evidence?.settings ?? {};
   const save = commandsOf(noRepair(text(''), undefined, [send(replica, 'SAVE')]), snapshot);
   if (!replica.pod || !dir || !dbfilename || save.length === 0) return undefined;
-  const read = `${execLine(replica.pod)} ${line('cat', `${dir}/${dbfilename}`)}`;
+  const read = `${execLine(replica.pod)} ${shellLine('cat', `${dir}/${dbfilename}`)}`;
   return [...save, `${read} | ${withFile(pod, file, replaceScript(pod, file), '-i')}`];
 }
 
@@ -76,7 +83,7 @@ export function mendInPod(
   const { kubectl, name, image, rescueSpec } = pod;
   const rescue = rescueName(pod);
   const steps = [
-    line(
+    shellLine(
       ...kubectl,
       'run',
       rescue,
@@ -87,10 +94,10 @@ export function mendInPod(
       '--overrides',
       JSON.stringify({ spec: rescueSpec }),
     ),
-    line(...kubectl, 'wait', '--for', 'condition=Ready', `pod/${rescue}`, '--timeout', '2m'),
+    shellLine(...kubectl, 'wait', '--for', 'condition=Ready', `pod/${rescue}`, '--timeout', '2m'),
     `${withFile(pod, file, 'cat "$f"')} > ./${name}-${file}."$(date +%s)"`,
     ...mend,
-    line(...kubectl, 'delete', 'pod', rescue, name),
+    shellLine(...kubectl, 'delete', 'pod', rescue, name),
   ];
   return {
     remedy: advise(

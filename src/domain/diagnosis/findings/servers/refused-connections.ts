@@ -15,6 +15,7 @@ import {
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from '../../../model/rules/symptoms';
 import type { NodeSnapshot } from '../../../model/snapshot';
 import { text } from '../../../model/text';
+import { isLocked } from '../../../model/topology';
 import { setting, settingLine } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
 
@@ -204,8 +205,7 @@ export const protectedMode: Rule = {
 };
 
 const hasNoUser = (node: NodeSnapshot): boolean =>
-  node.answer.kind === 'unreachable' &&
-  node.answer.reason === 'auth' &&
+  isLocked(node) &&
   setting(node, 'user default') === 'off' &&
   !(['user', 'aclfile', 'include'] as const).some((name) => setting(node, name));
 

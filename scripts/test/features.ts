@@ -78,6 +78,7 @@ const SHARED: Readonly<Record<string, readonly string[]>> = {
   'src/built-in-engine': ['test/built-in/'],
   'src/cli/': pathsOf('cli/ update/scripts-for-releases states/'),
   'src/cli/completion': pathsOf('cli/completion'),
+  'src/stored': pathsOf('update/'),
   'src/docker/': pathsOf('docker/ create/ update/'),
   'src/domain/model': pathsOf('create/create findings/ update/scripts-for-releases'),
   'src/domain/model/answers': pathsOf('findings/ discovery/'),

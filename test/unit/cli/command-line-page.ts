@@ -12,20 +12,21 @@ export async function commandLinePage(): Promise<string> {
   const program = await createProgram();
   const commands = COMMAND_NAMES.flatMap((name) => program.commands.filter((one) => one.name() === name));
   const helpOfOwn = (command: Command) => helpOf(command).replace(/^ {2}-h, --help .*\n/m, '');
-  const shared = sharedEntries(commands.map(helpOfOwn));
+  const shared = sharedEntries(commands.map((command) => [command.name(), helpOfOwn(command)]));
   return `${[
     '# Command line',
     '<!-- Generated from the commands’ own help: `npx vitest run --project unit cli/reference -u` -->',
-    '[Tests and CI](ci.md) explains what the commands are good for, and [JSON results](json.md)\nwhat they print with `--json`.',
+    'See also [Tests and CI](ci.md) and [JSON results](json.md).',
     '## Overview',
     ...overview(helpOf(program)),
     'On a slow machine, `TOPOLOGY_LAB_TIMEOUT_SCALE` (1 to 10) multiplies the [time limits](faq.md#topology-lab) for servers,\nDocker and locks.',
     '## Shared arguments and options',
     'These have the same meaning wherever a command names them without a description.',
-    [...shared].map(([term, meaning]) => `- \`${term}\`: ${meaning}`).join('\n'),
+    shared.map(sharedItem).join('\n'),
+    'Each section below has a command’s usage, its arguments and options, and an example.',
     ...commands.flatMap((command) => [
       `## ${command.name()}`,
-      fenced(withoutShared(helpOfOwn(command), shared)),
+      fenced(withoutLabels(withoutShared(helpOfOwn(command), shared))),
     ]),
   ].join('\n\n')}\n`;
 }
@@ -55,24 +56,56 @@ function helpOf(command: Command): string {
   return help.replace(/\nGlobal Options:\n(?: .*\n)+/, '');
 }
 
-/** The most frequent description of each term, if several commands have it. */
-function sharedEntries(helps: readonly string[]): Map<string, string> {
-  const entries = helps
-    .flatMap((help) => [...help.matchAll(ENTRY)])
-    .map(([, term = '', meaning = '']) => [term, oneLine(meaning)] as const);
-  const rarestFirst = [...Map.groupBy(entries, String).values()]
-    .filter((same) => same.length > 1)
-    .sort((a, b) => a.length - b.length);
-  const name = (term: string) => term.replace(/^-\w, /, '');
-  return new Map([...new Map(rarestFirst.flat())].sort(([a], [b]) => name(a).localeCompare(name(b), 'en')));
+interface SharedEntry {
+  readonly term: string;
+  readonly meaning: string;
+  /** Set if more commands share another meaning of the term. */
+  readonly onlyFor: readonly string[] | undefined;
 }
 
-/** A shared option keeps its term. The usage line names the arguments, so a shared one is left out. */
-function withoutShared(help: string, shared: ReadonlyMap<string, string>): string {
+const longName = (term: string): string => term.replace(/^-\w, /, '');
+
+/** The descriptions that several commands have. For each term, the most frequent one comes first. */
+function sharedEntries(helps: readonly (readonly [command: string, help: string])[]): SharedEntry[] {
+  const entries = helps.flatMap(([command, help]) =>
+    [...help.matchAll(ENTRY)].map(([, term = '', meaning = '']) => ({
+      command,
+      term,
+      meaning: oneLine(meaning),
+    })),
+  );
+  return [...Map.groupBy(entries, ({ term, meaning }) => `${term} ${meaning}`).values()]
+    .filter((same) => same.length > 1)
+    .flatMap((same) =>
+      same.slice(0, 1).map((entry) => ({ ...entry, commands: same.map((one) => one.command) })),
+    )
+    .sort(
+      (a, b) =>
+        longName(a.term).localeCompare(longName(b.term), 'en') || b.commands.length - a.commands.length,
+    )
+    .map(({ term, meaning, commands }, i, all) => ({
+      term,
+      meaning,
+      onlyFor: all[i - 1]?.term === term ? commands : undefined,
+    }));
+}
+
+const sharedItem = ({ term, meaning, onlyFor }: SharedEntry): string =>
+  `- \`${term}\`${onlyFor ? ` of ${onlyFor.map((name) => `\`${name}\``).join(', ')}` : ''}: ${meaning}`;
+
+/** A shared option keeps its name. The usage line names the arguments, so a shared one is left out. */
+function withoutShared(help: string, shared: readonly SharedEntry[]): string {
   return help
     .replace(ENTRY, (entry: string, term: string, meaning: string) => {
-      if (shared.get(term) !== oneLine(meaning)) return entry;
-      return term.startsWith('-') ? `  ${term}\n` : '';
+      if (!shared.some((one) => one.term === term && one.meaning === oneLine(meaning))) return entry;
+      return term.startsWith('-') ? `  ${longName(term).split(' ')[0]}\n` : '';
     })
     .replace(/^(?:Arguments|Options):\n(?:\n|$(?!\n))/gm, '');
 }
+
+/** The page would repeat these labels for each command, and the lines are clear without them. */
+const withoutLabels = (help: string): string =>
+  help
+    .replace(/^Usage: redis-topology-lab (\S+) \[options\]/, '$1')
+    .replace(/^(?:Arguments|Options|Example):\n/gm, '')
+    .replace(/^ {2}\$ /gm, '');

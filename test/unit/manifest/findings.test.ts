@@ -8,24 +8,22 @@ const INTRODUCTION = `# Findings
 
 <!-- Generated from src/domain/diagnosis/findings: \`npx vitest run --project unit manifest/findings -u\` -->
 
-These are the problems that Topology Lab can diagnose, each with its \`kind\` in [JSON results](json.md#finding). A ✔ means that
-[**Repair…**](guide.md#find-and-repair-problems) can fix it. Otherwise, the finding says what you can do yourself.
+These are the problems that Topology Lab can diagnose, each with its \`kind\` in [JSON results](json.md#finding) and its severities. A ✔ means that
+[**Repair…**](guide.md#find-and-repair-problems) can fix it.
 
 A finding of severity \`info\` changes neither the topology's health nor the exit code of \`status\`. Problems that end by themselves
-within seconds are not reported. If no rule knows the cause, the finding says what was ruled out, and which command to run next.`;
+within seconds are not reported.`;
 
-const row = ({ id, summary, severities, repairs }: Rule): string =>
-  `| ${summary} | ${severities.join(', ')} | \`${findingKind({ id })}\`${repairs.length > 0 ? ' ✔' : ''} |`;
+const item = ({ id, summary, severities, repairs }: Rule): string =>
+  `- \`${findingKind({ id })}\`${repairs.length > 0 ? ' ✔' : ''} (${severities.join(', ')}): ${summary}.`;
 
-const table = ([about, rules]: readonly [string, readonly Rule[]]): string =>
+const section = ([about, rules]: readonly [string, readonly Rule[]]): string =>
   `## ${about.replace(/^./, (first) => first.toUpperCase())}
 
-| What is wrong | Severity | Kind |
-|---|---|---|
-${rules.map(row).join('\n')}`;
+${rules.map(item).join('\n')}`;
 
 it('docs/findings.md lists every rule; option -u updates it', async () => {
-  const page = [INTRODUCTION, ...Object.entries(RULES).map(table)].join('\n\n');
+  const page = [INTRODUCTION, ...Object.entries(RULES).map(section)].join('\n\n');
   await expect(`${page}\n`).toMatchFileSnapshot('../../../docs/findings.md');
 });
 

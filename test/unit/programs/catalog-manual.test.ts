@@ -46,20 +46,37 @@ const EXAMPLES: Record<FailureKind, Seen> = {
   stopped: { ...refused('endpoint', 'UNBLOCKED'), ending: 'stopped', work: ['XREADGROUP jobs'] },
 };
 
-/** @param listings receives the code that is too long for a table's cell */
+const inline = (line: string): string => `\`${line}\``;
+
+/** The only line of `code` that `listing` does not have at that place, if all others are the same. */
+function onlyChangedLine(code: string, listing: string): string | undefined {
+  const [lines, listed] = [code.split('\n'), listing.split('\n')];
+  const changed = lines.filter((line, i) => line !== listed[i]);
+  return lines.length === listed.length && changed.length === 1 ? changed[0] : undefined;
+}
+
+/** @param listings receives the code that is too long for a list */
 function code(line: string, listings: string[]): string {
   const lines = line.split('\n');
-  if (lines.length === 1 || line.startsWith('spring.'))
-    return lines.map((one) => `\`${one.replaceAll('|', '\\|')}\``).join(', ');
+  if (lines.length === 1 || line.startsWith('spring.')) return lines.map(inline).join(', ');
+  for (const [i, listing] of listings.entries()) {
+    const changed = onlyChangedLine(line, listing);
+    if (changed) return `*Listing ${i + 1}*, but with ${inline(changed.trim())}`;
+  }
   if (!listings.includes(line)) listings.push(line);
-  return `*Listing ${listings.indexOf(line) + 1} below*`;
+  return `*Listing ${listings.indexOf(line) + 1}*`;
 }
 
 const listed = (listings: readonly string[]): string[] =>
   listings.flatMap((listing, i) => [`\nListing ${i + 1}:\n`, '```', listing, '```']);
 
-/** The page's introduction says this. */
-const USUAL_PLACE = 'Add this to the options of its client.';
+/** The page's introduction says the first, and the failure and the code show the others. */
+const EVIDENT = [
+  'Add this to the options of its client.',
+  'Let it ask the sentinels for the master.',
+  'Use a cluster client.',
+  'Call the script like this.',
+];
 
 const DOUBT = /^(?:It seems|This is for .* itself|If it takes a ready-made)/;
 
@@ -79,37 +96,39 @@ function cure(entry: CatalogEntry, failure: FailureKind, recognized: Recognized)
     .filter(({ line, words }) => line || words[0]?.startsWith('No cure'));
 }
 
-/** One row for all failures that have the same cure. What follows a step's instruction is said only once. Long code follows the rows. */
-function rowsOf(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string[] {
+/** One item for all failures that have the same cure. Each sentence on a piece of code is said only once. Long code follows the items. */
+function itemsOf(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string[] {
   const cured = failures
     .map((failure) => ({ name: FAILURE_KINDS[failure], steps: cure(entry, failure, recognized) }))
     .filter(({ steps }) => steps.length > 0);
   const said = new Set<string>();
   const listings: string[] = [];
-  const cell = ({ words: [instruction, ...remarks], line }: Step): string => {
-    const fresh = remarks.filter((remark) => !said.has(`${instruction} ${remark}`));
-    for (const remark of remarks) said.add(`${instruction} ${remark}`);
-    return [instruction !== USUAL_PLACE && instruction, ...fresh, line && code(line, listings)]
+  const stepText = ({ words: [instruction = '', ...remarks], line }: Step): string => {
+    const isFirst = (key: string) => !said.has(key) && said.add(key);
+    return [
+      !EVIDENT.includes(instruction) && isFirst(`${instruction} ${line}`) && instruction,
+      ...remarks.filter((remark) => isFirst(`${instruction} ${remark}`)),
+      line && code(line, listings),
+    ]
       .filter(Boolean)
       .join(' ');
   };
-  const rows = [...Map.groupBy(cured, ({ steps }) => JSON.stringify(steps)).values()].map(
-    (same) => `| ${same.map(({ name }) => name).join('; ')} | ${same[0]?.steps.map(cell).join('<br>')} |`,
+  const items = [...Map.groupBy(cured, ({ steps }) => JSON.stringify(steps)).values()].map(
+    (same) => `- *${same.map(({ name }) => name).join('; ')}:* ${same[0]?.steps.map(stepText).join('<br>')}`,
   );
-  return [...rows, ...listed(listings)];
+  return [...items, ...listed(listings)];
 }
 
 function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string {
   const { title, tested } = entry;
-  const rows = rowsOf(entry, failures, recognized);
+  const items = itemsOf(entry, failures, recognized);
   const untested = `This was not tested with ${title}.`;
   const survives = tested?.survives?.map((failure) => FAILURE_KINDS[failure]).join('; ');
   return [
     `### ${title}${tested ? ` ${tested.version}` : ''}\n`,
     ...(survives ? [`Its defaults prevent these: ${survives}.\n`] : []),
     ...(tested ? [] : [`${untested}\n`]),
-    '| Failure | Cure |\n|---|---|',
-    ...(tested ? rows : rows.map((row) => row.replaceAll(`${untested} `, ''))),
+    ...(tested ? items : items.map((item) => item.replaceAll(`${untested} `, ''))),
   ].join('\n');
 }
 

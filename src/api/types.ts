@@ -150,7 +150,7 @@ export interface TopologyNode {
 export interface TopologyFinding {
   /** Stable for as long as the problem persists. */
   readonly id: string;
-  /** A short name, which {@link TopologyLabApi.repair} accepts like the id. Since 1.4. */
+  /** A short name, which {@link TopologyLabApi.repair} accepts like the id. */
   readonly name?: string;
   /** What kind of problem it is, such as `open-slots`. */
   readonly kind: string;

@@ -21,7 +21,7 @@ export const LABEL = {
   port: `${PREFIX}port`,
   /** The requested configuration, as JSON. */
   spec: `${PREFIX}spec`,
-  /** The topology file it was created from; not set by version 1.0.0. */
+  /** The topology file it was created from, if that is known. */
   file: `${PREFIX}file`,
   /** The machine of a Swarm on which a node belongs (swarm-router.ts). */
   machine: `${PREFIX}machine`,
@@ -29,9 +29,9 @@ export const LABEL = {
   nodes: `${PREFIX}nodes`,
   /** Set on nodes that were added later: identifies the addition. Its nodes are completed or removed together. */
   addition: `${PREFIX}addition`,
-  /** The lease of the process that created it (work-lease.ts). Versions up to 1.3 wrote its process id instead. */
+  /** The lease of the process that created it (work-lease.ts). A stored value need not name a lease. */
   creator: `${PREFIX}creator`,
-  /** On a node's volume: the settings that its container was created with, as JSON; not set before version 1.3.0. */
+  /** On a node's volume: the settings that its container was created with, as JSON. It may be missing. */
   containerSettings: `${PREFIX}container-settings`,
   /** On the volume that marks a restore or an import as unfinished (restore-records.ts), as JSON. */
   restoring: `${PREFIX}restoring`,

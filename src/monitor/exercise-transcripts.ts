@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Engine } from '../docker/engine';
 import { LABEL, writeTopologyLabels } from '../docker/labels';
 import { createVolume, listTopologyVolumes, removeVolume } from '../docker/volumes/volumes';
@@ -7,12 +6,7 @@ import { type ConsoleEntry, isConsoleEntry, uniteEntries } from '../domain/conso
 import { Failure } from '../domain/model/failure';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import { text } from '../domain/model/text';
-
-/** The most that a label holds, characters. */
-const MAX_CHARACTERS = 250_000;
-
-/** No transcript is larger when unpacked, bytes. */
-const MAX_BYTES = 64 * 1024 * 1024;
+import { packRecords, unpackRecords } from '../stored/records';
 
 interface StoredTranscript {
   readonly entries: readonly ConsoleEntry[];
@@ -27,7 +21,8 @@ export async function readTranscript(engine: Engine, topologyId: string): Promis
     ({ labels }) => labels[LABEL.topology] === topologyId,
   );
   const read = rows.flatMap(({ name, labels }) => {
-    const entries = unpack(labels[LABEL.transcript]);
+    const packed = labels[LABEL.transcript];
+    const entries = packed && unpackRecords(packed, isConsoleEntry);
     return entries ? [{ name, entries }] : [];
   });
   return {
@@ -67,9 +62,8 @@ export async function writeTranscript(
 /** If space is short, long replies are cut rather than any command left out. */
 function pack(entries: readonly ConsoleEntry[]): string {
   for (const most of [Number.POSITIVE_INFINITY, 4000, 400]) {
-    const json = JSON.stringify(entries.map((entry) => shortened(entry, most)));
-    const packed = deflateRawSync(json).toString('base64');
-    if (packed.length <= MAX_CHARACTERS && Buffer.byteLength(json) <= MAX_BYTES) return packed;
+    const packed = packRecords(entries.map((entry) => shortened(entry, most)));
+    if (packed) return packed;
   }
   throw new Failure(text('The transcript is full'));
 }
@@ -83,17 +77,4 @@ function shortened(entry: ConsoleEntry, most: number): ConsoleEntry {
     ...(reply.length > most && { reply: reply.slice(0, most).split('\n'), isCut: true }),
     ...(entry.line.length > most && { line: `${entry.line.slice(0, most)}…` }),
   };
-}
-
-/** Anyone can write labels, so invalid ones yield undefined, never an error. */
-function unpack(packed: string | undefined): ConsoleEntry[] | undefined {
-  if (packed === undefined) return undefined;
-  try {
-    const json = inflateRawSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_BYTES });
-    const entries: unknown = JSON.parse(json.toString());
-    return Array.isArray(entries) && entries.every(isConsoleEntry) ? entries : undefined;
-  } catch {
-    // Not written by this version.
-    return undefined;
-  }
 }

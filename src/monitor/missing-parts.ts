@@ -58,5 +58,3 @@ function lacksNetwork(containers: readonly ContainerRow[], network: NetworkRow |
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
   return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
 }
-
-export { missingNode } from '../stored/node-volumes';

@@ -1,6 +1,4 @@
 import { randomInt, randomUUID } from 'node:crypto';
-import { promisify } from 'node:util';
-import { deflateRaw, inflateRaw } from 'node:zlib';
 import { listTopologyContainers } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
@@ -10,6 +8,7 @@ import { KEPT_MS, withinLimits } from '../domain/diagnosis/timeline/timeline';
 import { errorMessage } from '../domain/model/failure';
 import type { TopologySnapshot } from '../domain/model/snapshot';
 import { isKeptEntry } from '../stored/activity';
+import { packRecords, unpackRecords } from '../stored/records';
 import type { EngineMonitor } from './engine-monitor';
 import type { Timelines } from './timelines';
 
@@ -21,12 +20,6 @@ const WRITE_MS = [3000, 5000] as const;
 
 /** How often to look for what others have written while a topology is being viewed, ms. */
 const READ_MS = 10_000;
-
-/** The most that a label holds, characters. A timeline that needs more loses its oldest entries. */
-const MAX_CHARACTERS = 250_000;
-
-/** No timeline is larger when unpacked, bytes. */
-const MAX_BYTES = 64 * 1024 * 1024;
 
 interface ActivityVolume {
   readonly topology: string;
@@ -148,14 +141,11 @@ export class TimelineVolumes {
 
   async #read(engine: Engine): Promise<void> {
     const rows = await listActivityVolumes(engine);
-    const volumes = rows.map(async ({ name, labels }) => {
-      const read = async () => ({
-        topology: labels[LABEL.activity] ?? '',
-        entries: await unpack(labels[LABEL.activityEntries] ?? ''),
-      });
-      return [name, this.#volumes.get(name) ?? (await read())] as const;
+    const read = (labels: Readonly<Record<string, string>>): ActivityVolume => ({
+      topology: labels[LABEL.activity] ?? '',
+      entries: unpackRecords(labels[LABEL.activityEntries] ?? '', isKeptEntry),
     });
-    this.#volumes = new Map(await Promise.all(volumes));
+    this.#volumes = new Map(rows.map(({ name, labels }) => [name, this.#volumes.get(name) ?? read(labels)]));
     this.#known = new Set(this.#ours().map(({ id }) => id));
     for (const name of this.#joined) if (!this.#volumes.has(name)) this.#joined.delete(name);
     for (const [name, { topology, entries = [] }] of this.#volumes) {
@@ -187,7 +177,7 @@ export class TimelineVolumes {
     const known = new Set(written);
     if (entries.every((one) => known.has(one))) return;
     const name = `redis-topology-lab-activity-${randomUUID()}`;
-    const labels = { [LABEL.activity]: topology, [LABEL.activityEntries]: await pack(entries) };
+    const labels = { [LABEL.activity]: topology, [LABEL.activityEntries]: pack(entries) };
     await createVolume(engine, { name, labels });
     this.#joined.add(name);
     this.#volumes = new Map(this.#volumes).set(name, { topology, entries });
@@ -208,19 +198,6 @@ export class TimelineVolumes {
   }
 }
 
-async function pack(entries: readonly KeptEntry[]): Promise<string> {
-  const packed = (await promisify(deflateRaw)(JSON.stringify(entries))).toString('base64');
-  return packed.length <= MAX_CHARACTERS ? packed : pack(entries.slice(Math.ceil(entries.length / 4)));
-}
-
-/** Anyone can write labels, so invalid ones yield undefined, never an error. */
-async function unpack(packed: string): Promise<KeptEntry[] | undefined> {
-  try {
-    const json = await promisify(inflateRaw)(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_BYTES });
-    const entries: unknown = JSON.parse(json.toString());
-    return Array.isArray(entries) && entries.every(isKeptEntry) ? entries : undefined;
-  } catch {
-    // Not written by this version.
-    return undefined;
-  }
-}
+/** A timeline that does not fit into a label loses its oldest entries. */
+const pack = (entries: readonly KeptEntry[]): string =>
+  packRecords(entries) ?? pack(entries.slice(Math.ceil(entries.length / 4)));

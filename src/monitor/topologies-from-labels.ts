@@ -13,7 +13,8 @@ import type {
 } from '../domain/model/snapshot';
 import { nodeCount, type Shape, type Spec } from '../domain/model/spec';
 import { type AppliedRecord, recordedSpec } from '../domain/topologies/apply/applied-record';
-import { type Gaps, missingNode } from './missing-parts';
+import { missingNode } from '../stored/node-volumes';
+import type { Gaps } from './missing-parts';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type RequestSummary, type Requests, SLOW_REQUEST_MS } from '../../domain/clients/drill/program-run';
+import { SLOW_REQUEST_MS } from '../../domain/clients/drill/program-run';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { exactDuration, formatDuration } from '../../domain/model/format';
+import type { RequestSummary, Requests } from '../../domain/model/observed/drill-report';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { text } from '../../domain/model/text';
 import { poll, waitWhile } from '../../wait';

@@ -21,7 +21,7 @@ const IS_VALID: Readonly<Record<keyof Effects, (value: unknown) => boolean>> = {
 };
 
 /**
- * Undefined for the leases of versions up to 1.7, and for anything else that anyone may have written into a label. Effects
+ * Undefined for a lease that announces nothing, and for anything else that anyone may have written into a label. Effects
  * that only later versions know are left out.
  */
 export function readAnnouncement(holder: string | undefined): Announcement | undefined {

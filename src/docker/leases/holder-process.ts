@@ -44,7 +44,7 @@ export function processLabels(): Record<string, string> {
   return scope && started ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${started}` } : {};
 }
 
-/** Whether the process that made a volume has certainly ended. Versions up to 1.8 name no process. */
+/** Whether the process that made a volume has certainly ended. False if the volume names no process. */
 export function hasMakerEnded({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean {
   const [, scope, pid, since] = /^(\w+) ([1-9]\d*) (\d+)$/.exec(labels[LABEL.leaseProcess] ?? '') ?? [];
   if (scope === undefined || scope !== readScope()) return false;

@@ -26,7 +26,7 @@ export interface RestoreRecord extends UnfinishedRestore {
   readonly topology: string;
   /** When it began, ms since 1970. */
   readonly at: number;
-  /** The lease of the process that is at work, or the process id of version 1.3; undefined once it has given up. */
+  /** The lease of the process that is at work; undefined once it has given up. */
   readonly creator: string | undefined;
   /** Set if it records a lockout, and says nothing about the data. */
   readonly lockout?: Lockout | undefined;

@@ -10,7 +10,7 @@ export interface BackupShard {
   readonly keys: number;
   /** Size of the file. */
   readonly bytes: number;
-  /** The master's maxmemory in bytes; 0: none. Not recorded before version 1.3.0. */
+  /** The master's maxmemory in bytes; 0: none. Undefined if it was not recorded. */
   readonly limit?: number;
   /** Slots of other masters in which it may have had keys. Set only after an unfinished or failed slot move. */
   readonly foreignSlots?: readonly SlotRange[];

@@ -6,7 +6,7 @@ import {
   latestFaultEnd,
   steadyWaitEnd,
 } from '../../domain/clients/drill/deadline';
-import { BEFORE_FAULT_MS, type ClientImpact } from '../../domain/clients/drill/drill-result';
+import { BEFORE_FAULT_MS } from '../../domain/clients/drill/drill-result';
 import type { DrillPlan } from '../../domain/clients/drill/plan-drill';
 import { USUAL_FAULT_MS } from '../../domain/clients/faults/fault-duration';
 import { builtWith } from '../../domain/clients/programs/advice/catalog';
@@ -18,6 +18,7 @@ import { hasWorkDue, isBehind, judge } from '../../domain/clients/programs/judge
 import { mayBeSameProgram, programKey } from '../../domain/clients/programs/program-identity';
 import { programName, wasObserved, worstFirst } from '../../domain/clients/programs/program-impact';
 import { LEARNING_MS, MAX_OVERDUE_MS } from '../../domain/clients/programs/work/arrival-times';
+import type { ClientImpact } from '../../domain/model/observed/drill-report';
 import type { ProgramImpact } from '../../domain/model/observed/program-impact';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { joinTexts, type Text, text } from '../../domain/model/text';

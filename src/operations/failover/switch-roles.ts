@@ -4,12 +4,12 @@ import type { Log } from '../../domain/model/log';
 import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { nothingChanged } from '../../domain/model/partly-done';
+import type { NodeRef } from '../../domain/model/snapshot';
 import { render, type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import {
   DROP_CLIENTS,
   type FailoverOutcome,
-  type NodeRef,
   PROMOTE,
   RELEASE,
   type RedisCommand,

@@ -2,7 +2,7 @@ import { readLogTail } from '../../docker/containers/logs';
 import { errorMessage, Failure } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
-import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, NodeSnapshot, ServerFacts, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf, nodeAt, votingMasters } from '../../domain/model/topology';
 import {
@@ -13,7 +13,6 @@ import {
   hasCandidateTimer,
   hasVoterTimer,
 } from '../../domain/topologies/failover/election-wait';
-import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
 import type { NodeControl } from '../../monitor/roles';
 import { timeLimits } from '../../time-limits';
 import { rest } from '../../wait';

@@ -4,10 +4,9 @@ import { type Obstacle, whyStuck } from '../../domain/diagnosis/findings/repairs
 import type { Condition } from '../../domain/diagnosis/repair/repair-plan';
 import { existing, Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf, observedRole } from '../../domain/model/topology';
-import type { NodeRef } from '../../domain/topologies/failover/failover-plan';
 import { rest } from '../../wait';
 import type { RepairContext } from './repair-context';
 

@@ -6,6 +6,7 @@ import type { Log } from '../../domain/model/log';
 import type { Store } from '../../monitor/store';
 import type { Timelines } from '../../monitor/timelines';
 import { entryAlone, isTimelineEntry } from '../../stored/activity';
+import { readRecords, writeRecords } from '../../stored/records';
 
 /** How long changes are collected before they are written, ms. */
 const WRITE_MS = 1000;
@@ -23,7 +24,7 @@ type KeptTimelines = Pick<Timelines, 'latest' | 'join' | 'onChange'>;
 
 /**
  * Keeps the timelines of discovered topologies across reloads, in the workspace's storage. Those of other topologies are
- * on their engine (`monitor/timeline-volumes.ts`); what earlier versions stored of them here is still read. A timeline is
+ * on their engine (`monitor/timeline-volumes.ts`), but what is found of them here is read too. A timeline is
  * read when the engine first lists its topology. Those of topologies that it does not list are deleted a day after their
  * last entry, or a month after their last drill.
  */
@@ -69,8 +70,7 @@ export class TimelineStorage {
   }
 
   #read(id: string): TimelineEntry[] {
-    const stored = this.#memento.get<unknown>(PREFIX + id);
-    if (!Array.isArray(stored)) return [];
+    const stored = readRecords(JSON.stringify(this.#memento.get(PREFIX + id) ?? [])) ?? [];
     const entries = stored.filter(isTimelineEntry);
     if (entries.length < stored.length)
       this.#log.warn(`timeline of ${id}: ${stored.length - entries.length} stored entries are malformed`);
@@ -104,7 +104,7 @@ export class TimelineStorage {
 
   async #update(id: string, value: readonly TimelineEntry[] | undefined): Promise<void> {
     try {
-      await this.#memento.update(PREFIX + id, value);
+      await this.#memento.update(PREFIX + id, value && JSON.parse(writeRecords(value)));
     } catch (error) {
       this.#log.warn(`timeline of ${id} could not be kept: ${errorMessage(error)}`);
     }

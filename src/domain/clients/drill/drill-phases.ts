@@ -1,3 +1,4 @@
+import { type EventId, tellsEvent } from '../../../stored/event-texts';
 import type { DrillReport } from '../../model/observed/drill-report';
 import type { ProgramImpact } from '../../model/observed/program-impact';
 import { type Text, text } from '../../model/text';
@@ -12,10 +13,9 @@ export interface Phase {
 
 type Ending = readonly [toMs: number, what: Text];
 
-/** Stored reports have only the texts of their events, so these are recognized by their templates. */
-const AGREED = /(^agreed:|agree that) \{0\} is down/;
-const CHOSEN = /^\{0\} is chosen/;
-const PROMOTED = /^\{0\} is master/;
+const AGREED: readonly EventId[] = ['sentinelsAgree', 'mastersAgree'];
+const CHOSEN: readonly EventId[] = ['chosen', 'chosenBehind'];
+const PROMOTED: readonly EventId[] = ['isMaster', 'isMasterInEpoch'];
 
 const UNDONE = text('The fault is undone');
 const CLIENTS_FIND = text('Clients find the new master');
@@ -58,10 +58,10 @@ export function programPhases(drill: DrillReport, program: ProgramImpact): Phase
 
 /** Polling may see a step only after clients have recovered. Phases whose boundary is unknown are combined. */
 function failover({ events, shape, victim }: DrillReport, heir: string, end: number): Ending[] {
-  const when = (template: RegExp, node: string, from: number): number | undefined =>
+  const when = (ids: readonly EventId[], node: string, from: number): number | undefined =>
     events.find(
       ({ what, afterMs }) =>
-        template.test(what.key) && what.args[0] === node && afterMs >= from && afterMs <= end,
+        tellsEvent(what, ids) && what.args[0] === node && afterMs >= from && afterMs <= end,
     )?.afterMs;
   const agreed = when(AGREED, victim.name, 0);
   if (agreed === undefined) return [[end, text('The failure is noticed, and {0} takes over', heir)]];

@@ -174,5 +174,3 @@ const whyLost = (victim: string, masterAfter: string): Text =>
         masterAfter,
         victim,
       );
-
-export type { ClientImpact } from '../../model/observed/drill-report';

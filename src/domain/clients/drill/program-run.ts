@@ -53,5 +53,3 @@ export function describeRequests({ url, summary }: Requests): Text {
   ];
   return (more.length > 0 && joinTexts([counts, ...more], ' ')) || counts;
 }
-
-export type { RequestSummary, Requests } from '../../model/observed/drill-report';

@@ -1,8 +1,8 @@
+import { eventWords } from '../../../stored/event-texts';
 import { isSlow } from '../../model/answers/slow-nodes';
 import { isBeingWired } from '../../model/exercise-steps';
 import { type SlotRange, slotsWithout, uniteSlots } from '../../model/slot-ranges';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import { text } from '../../model/text';
 import { describeRoles } from '../../topologies/create/describe-roles';
 import {
   clusterViewEvents,
@@ -85,11 +85,11 @@ export class ChangeDetector {
       about: `machine ${machine}`,
     } as const;
     if (!machineIsAway) {
-      const what = text('{0} responds again', machine);
+      const what = eventWords('responds', machine);
       return [{ ...event, state: 'answers', severity: 'good', what, gathers: ['start'] }];
     }
     const roles = describeRoles(there.map(({ id, intended }) => this.roleOf(id) ?? intended));
-    const what = text('{0} is not responding: {1}', machine, roles);
+    const what = eventWords('silentBecause', machine, roles);
     return [{ ...event, state: 'silent', severity: 'error', what, gathers: ['silence'] }];
   }
 
@@ -159,9 +159,7 @@ export class ChangeDetector {
 
   #silent(change: NodeChange, cause: string, loading: boolean): TimelineEvent {
     const { node, snapshot, before } = change;
-    const what = loading
-      ? text('{0} is loading its data', node.name)
-      : text('{0} is not responding: {1}', node.name, cause);
+    const what = loading ? eventWords('loading', node.name) : eventWords('silentBecause', node.name, cause);
     const words = { about: `answers ${node.id}`, state: 'silent', what } as const;
     const master = before.role === 'master';
     const part = { role: 'cause', shard: shardOf(snapshot, node.id), node: node.id } as const;
@@ -178,7 +176,7 @@ export class ChangeDetector {
     const { node, snapshot, before } = change;
     const words = { about: `answers ${node.id}`, state: 'answers', severity: 'good' } as const;
     const part = { role: 'recovery', shard: shardOf(snapshot, node.id), node: node.id } as const;
-    const what = text('{0} responds again', node.name);
+    const what = eventWords('responds', node.name);
     return nodeEvent(change, { ...words, what }, before.role === 'master' ? part : undefined);
   }
 }

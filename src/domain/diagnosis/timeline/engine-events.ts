@@ -1,5 +1,6 @@
+import { eventWords } from '../../../stored/event-texts';
 import type { NodeSnapshot } from '../../model/snapshot';
-import { type Text, text } from '../../model/text';
+import type { Text } from '../../model/text';
 import type { Severity } from './entry';
 import type { EngineAction, FailoverPart, TimelineEvent } from './timeline-event';
 
@@ -52,14 +53,14 @@ function inWords(
       return {
         state: 'created',
         happening: 'making',
-        what: text('{0}: container created', name),
+        what: eventWords('containerCreated', name),
         severity: 'info',
       };
     case 'start':
       return {
         state: 'started',
         happening: 'start',
-        what: text('{0} started', name),
+        what: eventWords('started', name),
         severity: 'good',
         role: 'recovery',
       };
@@ -68,7 +69,7 @@ function inWords(
       return {
         state: 'signalled',
         happening: 'end',
-        what: text('{0} was sent a signal', name),
+        what: eventWords('signaled', name),
         severity: 'info',
       };
     case 'die':
@@ -84,7 +85,7 @@ function inWords(
       return {
         state: 'stopped',
         happening: 'end',
-        what: text('{0} stopped', name),
+        what: eventWords('stopped', name),
         severity: 'warning',
         role: 'cause',
         insteadOf: ['signalled', 'died'],
@@ -93,7 +94,7 @@ function inWords(
       return {
         state: 'oom',
         happening: 'end',
-        what: text('{0} ran out of memory', name),
+        what: eventWords('outOfMemory', name),
         severity: 'error',
         role: 'cause',
       };
@@ -101,7 +102,7 @@ function inWords(
       return {
         state: 'paused',
         happening: 'pause',
-        what: text('{0} paused', name),
+        what: eventWords('paused', name),
         severity: 'warning',
         role: 'cause',
       };
@@ -109,7 +110,7 @@ function inWords(
       return {
         state: 'unpaused',
         happening: 'unpause',
-        what: text('{0} unpaused', name),
+        what: eventWords('unpaused', name),
         severity: 'good',
         role: 'recovery',
       };
@@ -117,7 +118,7 @@ function inWords(
       return {
         state: 'destroyed',
         happening: 'removal',
-        what: text('{0}: container removed', name),
+        what: eventWords('containerRemoved', name),
         severity: 'info',
       };
     case 'network disconnect':
@@ -127,7 +128,7 @@ function inWords(
         : {
             state: 'cut',
             happening: 'cut',
-            what: text('{0} was disconnected from its network', name),
+            what: eventWords('disconnected', name),
             severity: 'warning',
             role: 'cause',
           };
@@ -137,7 +138,7 @@ function inWords(
         ? {
             state: 'connected',
             happening: 'connection',
-            what: text('{0} was reconnected to its network', name),
+            what: eventWords('reconnected', name),
             severity: 'good',
             role: 'recovery',
           }
@@ -148,13 +149,10 @@ function inWords(
 }
 
 function died(name: string, exitCode: number, before: string | undefined): Text {
-  if (before === 'oom')
-    return text('{0} was killed by the kernel: out of memory (exit code {1})', name, exitCode);
+  if (before === 'oom') return eventWords('killedByKernel', name, exitCode);
   if (before === 'signalled')
-    return exitCode === 137
-      ? text('{0} was killed (exit code {1})', name, exitCode)
-      : text('{0} was terminated by a signal (exit code {1})', name, exitCode);
-  return text('{0} exited (exit code {1})', name, exitCode);
+    return exitCode === 137 ? eventWords('killed', name, exitCode) : eventWords('terminated', name, exitCode);
+  return eventWords('exited', name, exitCode);
 }
 
 /** Whether the last known state of a container is that it ended. */

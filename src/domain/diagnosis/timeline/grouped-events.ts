@@ -1,5 +1,6 @@
+import { eventWords } from '../../../stored/event-texts';
 import { formatDuration } from '../../model/format';
-import { type Text, text } from '../../model/text';
+import type { Text } from '../../model/text';
 import type { Severity, TimelineEntry, Topic } from './entry';
 import type { History } from './history';
 import {
@@ -231,20 +232,19 @@ function headline(f: Failover, sorted: EventGroup): { what: Text; severity: Seve
     const now = nameOf(f.promoted.node);
     const first = sorted.find(({ note }) => isTrouble(note) || note.part?.role === 'begin');
     const took = formatDuration(f.promoted.at - (first?.note ?? f.promoted).at);
-    if (old === undefined) return { what: text('{0} became master', now), severity: 'info' };
-    if (hasCause(f))
-      return { what: text('{0} → {1}: a new master after {2}', old, now, took), severity: 'warning' };
-    if (isDetachment(f)) return { what: text('{0} was detached from {1}', now, old), severity: 'warning' };
+    if (old === undefined) return { what: eventWords('becameMaster', now), severity: 'info' };
+    if (hasCause(f)) return { what: eventWords('newMasterAfter', old, now, took), severity: 'warning' };
+    if (isDetachment(f)) return { what: eventWords('detached', now, old), severity: 'warning' };
     // If its beginning was not seen, all we know is that it happened between two rounds.
     const begun = f.steps.some(({ note: event }) => event.part?.role === 'begin');
     return begun
-      ? { what: text('{0} → {1}: failed over within {2}', old, now, took), severity: 'info' }
-      : { what: text('{0} → {1}: failed over', old, now), severity: 'info' };
+      ? { what: eventWords('failedOverWithin', old, now, took), severity: 'info' }
+      : { what: eventWords('failedOver', old, now), severity: 'info' };
   }
-  const whose = old ?? text('the master');
+  const whose = old ?? eventWords('theMaster');
   return f.aborted
-    ? { what: text('Failover of {0} aborted', whose), severity: 'error' }
-    : { what: text('Failover of {0}: no new master yet', whose), severity: 'warning' };
+    ? { what: eventWords('failoverAborted', whose), severity: 'error' }
+    : { what: eventWords('failoverPending', whose), severity: 'warning' };
 }
 
 /**
@@ -356,21 +356,21 @@ function sameOfAll(group: EventGroup): Text {
   const all = (state: string) => group.every((t) => t.note.state === state);
   switch (happening as EngineAction) {
     case 'making':
-      return text('{0} containers created', count);
+      return eventWords('severalCreated', count);
     case 'removal':
-      return text('{0} containers removed', count);
+      return eventWords('severalRemoved', count);
     case 'start':
-      return text('{0} nodes started', count);
+      return eventWords('severalStarted', count);
     case 'end':
-      if (all('stopped')) return text('{0} nodes stopped', count);
-      return all('signalled') ? text('{0} nodes were sent a signal', count) : text('{0} nodes exited', count);
+      if (all('stopped')) return eventWords('severalStopped', count);
+      return all('signalled') ? eventWords('severalSignaled', count) : eventWords('severalExited', count);
     case 'pause':
-      return text('{0} nodes paused', count);
+      return eventWords('severalPaused', count);
     case 'unpause':
-      return text('{0} nodes unpaused', count);
+      return eventWords('severalUnpaused', count);
     case 'cut':
-      return text('{0} nodes were disconnected from their network', count);
+      return eventWords('severalDisconnected', count);
     case 'connection':
-      return text('{0} nodes were reconnected to their network', count);
+      return eventWords('severalReconnected', count);
   }
 }

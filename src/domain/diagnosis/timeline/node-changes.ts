@@ -1,3 +1,4 @@
+import { eventWords } from '../../../stored/event-texts';
 import { fullSyncOf } from '../../model/health/full-sync';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../../model/slot-ranges';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
@@ -178,8 +179,8 @@ function roleEvents(change: NodeChange): TimelineEvent[] {
     const epoch = ownEpoch(node);
     const what =
       epoch === undefined
-        ? text('{0} is master', node.name)
-        : text('{0} is master, epoch {1}', node.name, epoch);
+        ? eventWords('isMaster', node.name)
+        : eventWords('isMasterInEpoch', node.name, epoch);
     return [nodeEvent(change, words(about, 'master', 'good', what), promotion, LINES.promoted)];
   }
   // If the link is up, the event that it follows its new master says more.
@@ -188,7 +189,7 @@ function roleEvents(change: NodeChange): TimelineEvent[] {
   return [
     nodeEvent(
       change,
-      words(about, 'replica', 'info', text('{0} is now a replica', node.name)),
+      words(about, 'replica', 'info', eventWords('isReplica', node.name)),
       part,
       LINES.demoted,
     ),
@@ -209,8 +210,8 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
     const isNew = master !== before.following;
     if (master === undefined || (before.linkUp && !isNew)) return [];
     const what = isNew
-      ? text('{0} follows {1}', node.name, nameOf(master))
-      : text('{0} is connected to {1} again', node.name, nameOf(master));
+      ? eventWords('follows', node.name, nameOf(master))
+      : eventWords('linkUp', node.name, nameOf(master));
     return [nodeEvent(change, words(about, isNew ? 'new' : 'again', 'good', what), part, LINES.linked)];
   }
   if (!before.linkUp || before.following === undefined) return [];
@@ -220,7 +221,7 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   const master = snapshot.nodes.find((n) => n.id === before.following);
   // If the master is down, so is the link: no need to mention it.
   if (master?.answer.kind !== 'data' || change.isDown(master.id)) return [];
-  const what = text('{0}: the connection to {1} is down', node.name, master.name);
+  const what = eventWords('linkDown', node.name, master.name);
   // The master answers, so this is no sign of an outage: links also break when a master hands over.
   return [nodeEvent(change, words(about, 'lost', 'warning', what), part, LINES.unlinked)];
 }
@@ -235,7 +236,7 @@ function copyNotes(change: NodeChange): TimelineEvent[] {
   const { node, snapshot, before, now } = change;
   const shard = shardOf(snapshot, now.following, node.id);
   if (now.syncing && !before.syncing) {
-    const what = text('{0} starts a full synchronization', node.name);
+    const what = eventWords('fullSync', node.name);
     return [
       nodeEvent(change, words(`copy ${node.id}`, 'begun', 'info', what), {
         role: 'follows',
@@ -246,14 +247,14 @@ function copyNotes(change: NodeChange): TimelineEvent[] {
   }
   if (now.unlisted === REFUSED_AFTER && before.unlisted < REFUSED_AFTER) {
     // It reports a full one as soon as it has asked, also if it asked for a partial one.
-    const what = text('{0} asked to synchronize, and was refused', node.name);
+    const what = eventWords('syncRefused', node.name);
     return [nodeEvent(change, words(`copy ${node.id}`, 'refused', 'warning', what))];
   }
   const anew =
     now.role === 'master' && before.role === 'master' && now.replicationId !== before.replicationId;
   // A master also takes a new id when its first replica connects.
   if (!anew || !before.hadReplicas) return [];
-  const what = text('{0} has a new replication id, so its replicas may need a full sync', node.name);
+  const what = eventWords('newReplicationId', node.name);
   return [nodeEvent(change, words(`history ${node.id}`, 'anew', 'info', what))];
 }
 
@@ -288,7 +289,7 @@ export function clusterViewEvents(
         state: 'down',
         ...by,
         severity: 'warning',
-        what: text('{0} is not responding', name),
+        what: eventWords('silent', name),
         ...partly('suspicion'),
       });
     else if (is === 'fail')
@@ -296,7 +297,7 @@ export function clusterViewEvents(
         about,
         state: 'down',
         severity: 'error',
-        what: text('a majority of the masters agree that {0} is down', name),
+        what: eventWords('mastersAgree', name),
         ...partly('suspicion'),
         ...loggedAs(change, new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`)),
       });
@@ -306,7 +307,7 @@ export function clusterViewEvents(
         state: 'up',
         ...by,
         severity: 'good',
-        what: text('{0} is back in the cluster', name),
+        what: eventWords('backInCluster', name),
         ...partly('recovery'),
         ...loggedAs(change, was === 'fail' ? new RegExp(`^Clear FAIL state for node ${peer}`) : undefined),
       });
@@ -321,7 +322,7 @@ export function clusterViewEvents(
         : fails
           ? { role: 'suspicion', shard, node: failed }
           : { role: 'step', shard };
-    const what = fails ? text('the cluster is down') : text('the cluster is up');
+    const what = fails ? eventWords('clusterDown') : eventWords('clusterUp');
     const severity = fails ? 'error' : 'good';
     add([node.id], {
       about: 'cluster',
@@ -352,9 +353,7 @@ export function slotEvents(
   const add = (from: string | undefined, moved: readonly SlotRange[]) => {
     if (moved.length === 0) return;
     const what =
-      from === undefined
-        ? text('{0} serves more slots', node.name)
-        : text('{0} → {1}', nameOf(from), node.name);
+      from === undefined ? eventWords('moreSlots', node.name) : text('{0} → {1}', nameOf(from), node.name);
     const about = `slots ${from} ${node.id}`;
     const nodes = from === undefined ? [node.id] : [from, node.id];
     const part: FailoverPart = { role: 'step', shard: shardOf(snapshot, node.id) };

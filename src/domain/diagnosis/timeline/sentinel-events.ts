@@ -1,3 +1,4 @@
+import { eventWords } from '../../../stored/event-texts';
 import { formatBytes } from '../../model/format';
 import { monitoredName } from '../../model/health/node-health';
 import { maskSecrets } from '../../model/mask';
@@ -70,39 +71,33 @@ function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
         ...part('suspicion'),
       });
     case '-sdown':
-      return says(heard, about, 'up', text('{0} responds again', name), {
+      return says(heard, about, 'up', eventWords('responds', name), {
         by,
         nodes,
         severity: 'good',
         ...part('recovery'),
       });
     case '+convert-to-slave':
-      return says(heard, `made replica ${name}`, 'told', text('{0} is turned back into a replica', name), {
+      return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), {
         nodes,
       });
     case '+fix-slave-config':
-      return says(
-        heard,
-        `made replica ${name}`,
-        'fixed',
-        text('{0} is pointed at the correct master', name),
-        { by, nodes },
-      );
+      return says(heard, `made replica ${name}`, 'fixed', eventWords('repointed', name), { by, nodes });
     case '+reboot':
-      return says(heard, `rebooted ${name}`, 'restarted', text('{0} was restarted', name), {
+      return says(heard, `rebooted ${name}`, 'restarted', eventWords('rebooted', name), {
         by,
         nodes,
         severity: 'warning',
       });
     case '+reset-master':
-      return says(heard, 'watch', 'reset', text('resets what it knows about {0}', name), { by, nodes });
+      return says(heard, 'watch', 'reset', eventWords('reset', name), { by, nodes });
     case '+monitor':
-      return says(heard, 'watch', 'begun', text('monitors {0}', name), { by, nodes });
+      return says(heard, 'watch', 'begun', eventWords('monitored', name), { by, nodes });
     case '-monitor':
-      return says(heard, 'watch', 'ended', text('no longer monitors {0}', name), { by, nodes });
+      return says(heard, 'watch', 'ended', eventWords('unmonitored', name), { by, nodes });
     case '+slave':
     case '+sentinel':
-      return says(heard, `found ${name}`, event, text('found {0}', name), { by, nodes });
+      return says(heard, `found ${name}`, event, eventWords('found', name), { by, nodes });
     default:
       return undefined;
   }
@@ -110,9 +105,7 @@ function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
 
 function isDown({ sentinel }: MessageContext, name: string) {
   const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
-  return view
-    ? text('{0} is down (no reply for {1} s)', name, view.downAfterMs / 1000)
-    : text('{0} is down', name);
+  return view ? eventWords('downAfter', name, view.downAfterMs / 1000) : eventWords('down', name);
 }
 
 function ownEvent(heard: MessageContext): TimelineEvent {
@@ -121,13 +114,9 @@ function ownEvent(heard: MessageContext): TimelineEvent {
     says(heard, `tilt ${by}`, state, what, { by, severity });
   switch (heard.message.event) {
     case '+tilt':
-      return told(
-        'on',
-        text('is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly'),
-        'warning',
-      );
+      return told('on', eventWords('tilt'), 'warning');
     case '-tilt':
-      return told('off', text('is out of TILT mode'), 'good');
+      return told('off', eventWords('tiltEnded'), 'good');
     default:
       return verbatim(heard);
   }
@@ -159,29 +148,24 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
   switch (event) {
     case '+odown': {
       const [, agree, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
-      const what = text(
-        'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
-        name,
-        Number(agree),
-        Number(needed),
-      );
+      const what = eventWords('sentinelsAgree', name, Number(agree), Number(needed));
       const part = node && ({ role: 'suspicion', shard: SENTINEL_SHARD, node: node.id } as const);
       return says(heard, `agreed ${name}`, 'down', what, { nodes, severity: 'error', ...(part && { part }) });
     }
     case '+try-failover':
-      return says(heard, 'try', by, text('requests a failover of {0}', name), { by, nodes, part: begin });
+      return says(heard, 'try', by, eventWords('failoverRequested', name), { by, nodes, part: begin });
     case '+elected-leader':
-      return says(heard, 'leader', by, text('leads the failover'), { by, part: begin });
+      return says(heard, 'leader', by, eventWords('leads'), { by, part: begin });
     case '+failover-state-wait-start':
-      return says(heard, 'state', event, text('the failover is about to start'), { part: step });
+      return says(heard, 'state', event, eventWords('failoverStarts'), { part: step });
     case '+failover-state-select-slave':
-      return says(heard, 'state', event, text('a replica is being chosen'), { part: step });
+      return says(heard, 'state', event, eventWords('choosing'), { part: step });
     case '+selected-slave':
       return says(heard, 'chosen', name, chosen(node, name, snapshot), { nodes, part: step });
     case '+failover-state-send-slaveof-noone':
-      return says(heard, 'state', event, text('{0} is being promoted', name), { nodes, part: step });
+      return says(heard, 'state', event, eventWords('promoting', name), { nodes, part: step });
     case '+failover-state-wait-promotion':
-      return says(heard, 'state', event, text('waiting for {0} to become master', name), {
+      return says(heard, 'state', event, eventWords('awaitingPromotion', name), {
         nodes,
         part: step,
       });
@@ -192,28 +176,28 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
         node: node?.id ?? name,
         old: undefined,
       };
-      const said = says(heard, `role ${node?.id ?? name}`, 'master', text('{0} is master', name), { nodes });
+      const said = says(heard, `role ${node?.id ?? name}`, 'master', eventWords('isMaster', name), { nodes });
       return { ...said, severity: 'good', part: promotion };
     }
     case '+failover-state-reconf-slaves':
-      return says(heard, 'state', event, text('the other replicas are told to follow the new master'), {
+      return says(heard, 'state', event, eventWords('replicasTold'), {
         part: step,
       });
     case '+slave-reconf-sent':
-      return says(heard, `reconf ${name}`, 'sent', text('{0} is told to follow the new master', name), {
+      return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), {
         nodes,
         part: step,
       });
     case '+slave-reconf-done': {
       const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: node?.id ?? name };
-      return says(heard, `follows ${node?.id ?? name}`, 'new', text('{0} follows the new master', name), {
+      return says(heard, `follows ${node?.id ?? name}`, 'new', eventWords('replicaFollows', name), {
         nodes,
         severity: 'good',
         part,
       });
     }
     case '+failover-state-update-config':
-      return says(heard, 'state', event, text('the sentinel saves the new master in its configuration'), {
+      return says(heard, 'state', event, eventWords('masterSaved'), {
         part: step,
       });
     case '+failover-end':
@@ -222,9 +206,7 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
         heard,
         'end',
         event,
-        event === '+failover-end'
-          ? text('the failover is complete')
-          : text('the failover ended before all replicas were reconfigured'),
+        event === '+failover-end' ? eventWords('failoverComplete') : eventWords('failoverTimedOut'),
         {
           part: { role: 'end', shard: SENTINEL_SHARD },
         },
@@ -236,13 +218,13 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
 
 function aborted(heard: MessageContext, name: string): TimelineEvent {
   const reasons: Readonly<Record<string, Text>> = {
-    '-failover-abort-not-elected': text('no sentinel got enough votes'),
-    '-failover-abort-no-good-slave': text('no replica is suitable'),
-    '-failover-abort-slave-timeout': text('the chosen replica did not become master in time'),
-    '-failover-abort-master-is-back': text('the master is back'),
+    '-failover-abort-not-elected': eventWords('notElected'),
+    '-failover-abort-no-good-slave': eventWords('noGoodReplica'),
+    '-failover-abort-slave-timeout': eventWords('promotionTimedOut'),
+    '-failover-abort-master-is-back': eventWords('masterBack'),
   };
   const { event } = heard.message;
-  const what = text('aborts the failover of {0}: {1}', name, reasons[event] ?? event);
+  const what = eventWords('aborts', name, reasons[event] ?? event);
   const part: FailoverPart = { role: 'abort', shard: SENTINEL_SHARD };
   return says(heard, 'end', event, what, { by: heard.sentinel.name, severity: 'error', part });
 }
@@ -250,11 +232,7 @@ function aborted(heard: MessageContext, name: string): TimelineEvent {
 function voted(heard: MessageContext, payload: string): TimelineEvent {
   const [runId = '', epoch = ''] = payload.split(' ');
   const leader = heard.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
-  const what = text(
-    'voted for {0} to lead the failover (epoch {1})',
-    leader?.name ?? runId.slice(0, 8),
-    epoch,
-  );
+  const what = eventWords('voted', leader?.name ?? runId.slice(0, 8), epoch);
   return says(heard, 'vote', payload, what, { by: heard.sentinel.name, part: step });
 }
 
@@ -263,7 +241,7 @@ function switched(heard: MessageContext): TimelineEvent | undefined {
   if (!change) return undefined;
   const { node, name } = nodeNameAt(heard.snapshot, change.now);
   const nodes = node ? [node.id] : [];
-  const what = text('clients are notified that {0} is master', name);
+  const what = eventWords('clientsNotified', name);
   return says(heard, 'told', name, what, { by: heard.sentinel.name, nodes, part: step });
 }
 
@@ -274,9 +252,9 @@ function chosen(node: NodeSnapshot | undefined, name: string, snapshot: Topology
       ? n.answer.replication.offset
       : undefined;
   const mine = offset(node);
-  if (mine === undefined) return text('{0} is chosen', name);
+  if (mine === undefined) return eventWords('chosen', name);
   const most = Math.max(...snapshot.nodes.map((n) => offset(n) ?? 0));
-  return text('{0} is chosen: {1} behind the most up-to-date replica', name, formatBytes(most - mine));
+  return eventWords('chosenBehind', name, formatBytes(most - mine));
 }
 
 /** A message with everything needed to describe it. */

@@ -1,3 +1,4 @@
+import { eventWords } from '../../../stored/event-texts';
 import type { DrillReport } from '../../model/observed/drill-report';
 import type { ProgramsReport } from '../../model/observed/program-impact';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../../model/slot-ranges';
@@ -130,9 +131,9 @@ export function toldBetter(before: ReportedEvent, event: TimelineEvent): Reporte
 
 export function eventText({ note: event, by }: ReportedEvent): Text {
   const what = event.moved
-    ? text('{0}: {1} slots ({2})', event.what, countSlots(event.moved), formatSlots(event.moved))
+    ? eventWords('slotsMoved', event.what, countSlots(event.moved), formatSlots(event.moved))
     : event.what;
   if (by.length === 0) return what;
   const isByAll = by.length > 1 && by.length === event.sentinelCount;
-  return text('{0}: {1}', isByAll ? text('All sentinels') : nameList(by), what);
+  return text('{0}: {1}', isByAll ? eventWords('allSentinels') : nameList(by), what);
 }

@@ -1,3 +1,4 @@
+import { eventWords } from '../../../stored/event-texts';
 import { isDown } from '../../model/answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
@@ -22,7 +23,7 @@ export interface Trouble {
  */
 export function troublesOver(snapshot: TopologySnapshot, at: number): Trouble[] {
   const ofNodes = snapshot.nodes.flatMap((node) => troublesOf(node, snapshot, at));
-  const what = text('the cluster is up');
+  const what = eventWords('clusterUp');
   const ending = {
     at,
     kind: 'cluster',
@@ -46,7 +47,7 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
   });
   const container = (...states: string[]): string[] =>
     states.map((state) => `${aboutContainer(id)} ${state}`);
-  const responds = [`answers ${id}`, 'answers', text('{0} responds again', name)] as const;
+  const responds = [`answers ${id}`, 'answers', eventWords('responds', name)] as const;
   const running = container('started', 'unpaused', 'connected');
   const suspected = [`seen ${name} down`, `agreed ${name} down`, `answers ${id} silent`];
   const troubles: Trouble[] = [
@@ -57,11 +58,11 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
       [`seen ${id} up`],
       `agreed ${id}`,
       'up',
-      text('{0} is back in the cluster', name),
+      eventWords('backInCluster', name),
     ),
   ];
   if (answer.kind === 'sentinel') {
-    const what = text('{0}: {1}', name, text('is out of TILT mode'));
+    const what = text('{0}: {1}', name, eventWords('tiltEnded'));
     return answer.tilt
       ? troubles
       : [...troubles, trouble([`tilt ${name} on`], [], `tilt ${name}`, 'off', what)];
@@ -73,14 +74,8 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
   return [
     ...troubles,
     master
-      ? trouble(
-          unlinked,
-          linked,
-          `follows ${id}`,
-          'again',
-          text('{0} is connected to {1} again', name, master.name),
-        )
-      : trouble(unlinked, linked, `role ${id}`, 'master', text('{0} is master', name)),
+      ? trouble(unlinked, linked, `follows ${id}`, 'again', eventWords('linkUp', name, master.name))
+      : trouble(unlinked, linked, `role ${id}`, 'master', eventWords('isMaster', name)),
   ];
 }
 

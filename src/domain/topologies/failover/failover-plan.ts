@@ -307,5 +307,3 @@ export interface FailoverOutcome {
   /** The final checks that all nodes agree, with evidence. */
   readonly checks: readonly Check[];
 }
-
-export type { NodeRef } from '../../model/snapshot';

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../src/app/application';
 import { undoInterruptedDrill } from '../../src/app/drill/interrupted-drills';
 import { actOnNodes } from '../../src/app/lifecycle/node-actions';
-import { planRepair } from '../../src/app/repair/plan-repairs';
 import { discardAddition, resumeAddition } from '../../src/app/scaling/scaling';
 import { exitReport } from '../../src/docker/containers/logs';
 import { errorMessage } from '../../src/domain/model/failure';
@@ -13,6 +12,7 @@ import { openSlots, slotOwners } from '../../src/domain/model/slots/slot-owners'
 import type { JoiningNode, TopologySnapshot } from '../../src/domain/model/snapshot';
 import { render } from '../../src/domain/model/text';
 import { nodeAt, observedRole, topologyStructure } from '../../src/domain/model/topology';
+import { prepareRepair } from '../../src/operations/repair/run-repair';
 import { work } from '../fixtures/fixture';
 import { applyRepair, lines } from '../fixtures/repairer';
 import { pickOne } from '../lab/random';
@@ -107,7 +107,7 @@ async function putRight(
   const [joining] = monitor.store.get(topology.id)?.joining ?? [];
   if (joining) return finishOrRemove(app, topology, joining);
   for (const finding of repairableFindings(found).filter(({ severity }) => severity !== 'info')) {
-    const planned = await planRepair(app, topology.id, finding);
+    const planned = await prepareRepair(app, topology.id, finding.remedy.repair);
     // Such as a replica for a master where there is none to spare.
     if (planned.kind === 'cannot') continue;
     const plan = planned.kind === 'choose' ? pickOne(planned.ways, random())?.plan : planned;

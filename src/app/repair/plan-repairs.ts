@@ -7,12 +7,7 @@ import {
   lastingEdits,
   withoutOverruled,
 } from '../../domain/diagnosis/repair/lasting-edits';
-import {
-  type Planned,
-  type RepairPlan,
-  type Strategy,
-  shownStep,
-} from '../../domain/diagnosis/repair/repair-plan';
+import { type RepairPlan, type Strategy, shownStep } from '../../domain/diagnosis/repair/repair-plan';
 import { findingsToRepair } from '../../domain/diagnosis/repair/rounds';
 import {
   chooseStrategy,
@@ -42,13 +37,6 @@ import { presentNetwork } from '../compose/present-network';
 /** A plan's steps, as shown before anything is sent. */
 export const shownSteps = ({ steps }: RepairPlan): FailoverStep[] =>
   steps.map((step) => ({ what: step.what, node: step.node.name, commands: shownStep(step) }));
-
-/** Plans the repair of a finding from the topology's current state. Changes nothing. @throws Failure */
-export const planRepair = (
-  app: Application,
-  topologyId: string,
-  finding: RepairableFinding,
-): Promise<Planned> => prepareRepair(app, topologyId, finding.remedy.repair);
 
 /** A finding, and how it would be repaired now. */
 export interface FindingPlan {
@@ -194,7 +182,7 @@ export async function tryPlan(
   finding: RepairableFinding,
   strategy: StrategyChoice,
 ): Promise<FindingPlan | Failure> {
-  const planned = await planRepair(app, examined.id, finding);
+  const planned = await prepareRepair(app, examined.id, finding.remedy.repair);
   const plan = chooseStrategy(planned, strategy);
   if (plan instanceof Failure) return plan;
   return {

@@ -3,7 +3,7 @@ import { nextStartOf } from '../../../app/compose/next-start';
 import { type Diagnosis, diagnoseTopology } from '../../../app/findings/diagnose';
 import { reportOf } from '../../../app/findings/report-of';
 import { proposeRepair } from '../../../app/proposals/repair';
-import { planRepair, planRepairs, previewOf, type RepairRequest } from '../../../app/repair/plan-repairs';
+import { planRepairs, previewOf, type RepairRequest } from '../../../app/repair/plan-repairs';
 import type { RepairResult } from '../../../app/repair/repair';
 import { verifyDocument } from '../../../app/reports/verify-report';
 import { verifyAndDiagnose } from '../../../app/verify/verify';
@@ -27,6 +27,7 @@ import {
 import type { TopologySnapshot } from '../../../domain/model/snapshot';
 import { isReadOnly } from '../../../domain/model/sources';
 import { joinTexts, type Text, text } from '../../../domain/model/text';
+import { prepareRepair } from '../../../operations/repair/run-repair';
 import type { Command, CommandContext } from '../../command-context';
 import { localize, t, translate } from '../../localize';
 import { confirmAndRun } from '../dialogs/confirm';
@@ -134,7 +135,7 @@ export const fixCommand: Command = async (from, args) => {
           context,
           topology,
           finding,
-          await choosePlan(await planRepair(context, topology.id, finding)),
+          await choosePlan(await prepareRepair(context, topology.id, finding.remedy.repair)),
         );
   // Only a repair that is asked for by name asks the user to accept a loss, or changes what the owner chose.
   const isChosen =

@@ -11,7 +11,7 @@ import type { FailoverCondition } from './domain/model/rules/examination';
 import type { Finding } from './domain/model/rules/rule';
 import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './domain/model/snapshot';
 import type { Text } from './domain/model/text';
-import { isRecord } from './domain/model/util/json';
+import { isRecord, isStrings } from './domain/model/util/json';
 import type { MigrationEnd, MigrationProgress } from './domain/topologies/migration/migration-progress';
 import type { PageCall } from './protocol-calls';
 import { isTimelineEntry } from './stored/activity';
@@ -193,8 +193,6 @@ const isUpdated = (v: unknown): boolean =>
   typeof v.id === 'string' &&
   isRecord(v.answer) &&
   (v.answer.cluster === undefined || v.answer.cluster === 'same' || isRecord(v.answer.cluster));
-
-const isStrings = (v: unknown): v is string[] => Array.isArray(v) && v.every((s) => typeof s === 'string');
 
 const isTimeline = (v: unknown): v is TimelineEntry[] => Array.isArray(v) && v.every(isTimelineEntry);
 

@@ -9,9 +9,9 @@ import { type Text, text } from '../domain/model/text';
 import type { OperationStart, Timelines } from '../monitor/timelines';
 import { endLeftLockouts } from '../operations/lockout/admit-clients';
 import { refreshTimeSeries } from '../operations/nodes/refresh-time-series';
-import { rest } from '../operations/nodes/wait';
 import { clearEndedWork } from '../operations/removal/ended-work';
 import { closeSentinels } from '../operations/servers/close-sentinels';
+import { rest } from '../wait';
 import type { Application } from './application';
 import { TopologyBusy } from './locks/topology-locks';
 import { keepTopology } from './temporary/keep-topology';
@@ -147,12 +147,12 @@ export async function runOperation<O extends OperationContext, T>(
       : lock(operation, locked);
   if (exclusive === true) return lockAll(told);
   const withLock: OperationContext['withLock'] = async (locked) => {
-    for (const end = Date.now() + IN_TURN_MS; ; await rest(200, operation.signal))
+    for (const end = performance.now() + IN_TURN_MS; ; await rest(200, operation.signal))
       try {
         return await lockAll(locked);
       } catch (error) {
         // Scripts start several nodes side by side, so operations of the same kind take turns.
-        if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || Date.now() > end)
+        if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || performance.now() > end)
           throw error;
         operation.step(text('Waiting for another operation on {0} to finish', topology.name));
       }

@@ -110,10 +110,10 @@ export async function openCheckForwarder(
       ...environmentOf({ ...info, nodes: [{ host: LOOPBACK, port: own }] }, password),
     },
     async drain() {
-      const end = Date.now() + DRAIN_MS;
+      const end = performance.now() + DRAIN_MS;
       // The first wait lets a connection be accepted that the program opened last.
       do await sleep(10);
-      while (busy > 0 && Date.now() < end);
+      while (busy > 0 && performance.now() < end);
       await forwarder.close();
     },
     close: () => forwarder.close(),

@@ -8,8 +8,9 @@ import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { parseJson } from '../../domain/model/util/json';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
 
 const freeze = z.object({
   kind: z.literal('freeze'),
@@ -42,18 +43,8 @@ const volumeOf = ({ kind, container }: Absence): string =>
   `redis-topology-lab-${kind}-${container.slice(0, 16)}`;
 
 /** Replaces an earlier record of that kind about the container. @throws Failure */
-export async function writeAbsence(
-  engine: Engine,
-  { id: topology, name, file, origin }: TopologySnapshot,
-  record: Absence,
-): Promise<void> {
-  await removeAbsence(engine, record);
-  const labels = {
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.takeDown]: JSON.stringify(record),
-  };
-  await createVolume(engine, { name: volumeOf(record), labels });
-}
+export const writeAbsence = (engine: Engine, topology: TopologySnapshot, record: Absence): Promise<void> =>
+  writeRecordVolume(engine, topology, volumeOf(record), record);
 
 /** @throws Failure */
 export const removeAbsence = (engine: Engine, record: Absence): Promise<void> =>

@@ -4,26 +4,19 @@ import type { SentinelPause } from '../../domain/model/observed/sentinel-pause';
 import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { isRecord, isStrings, parseJson } from '../../domain/model/util/json';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
 
 const volumeOf = ({ sentinels: [first = ''] }: SentinelPause): string =>
   `redis-topology-lab-pause-${first.slice(0, 16)}`;
 
-/** @throws Failure */
-export async function writeSentinelPause(
+/** Replaces the record of the last pause, which is still there after a manual `docker unpause`. @throws Failure */
+export const writeSentinelPause = (
   engine: Engine,
-  { id: topology, name, file, origin }: TopologySnapshot,
+  topology: TopologySnapshot,
   pause: SentinelPause,
-): Promise<void> {
-  // After a manual `docker unpause`, the last pause's volume is still there. Its labels cannot change, so we replace it.
-  await removeSentinelPause(engine, pause);
-  const labels = {
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.takeDown]: JSON.stringify(pause),
-  };
-  await createVolume(engine, { name: volumeOf(pause), labels });
-}
+): Promise<void> => writeRecordVolume(engine, topology, volumeOf(pause), pause);
 
 /** @throws Failure */
 export const removeSentinelPause = (engine: Engine, pause: SentinelPause): Promise<void> =>

@@ -7,25 +7,19 @@ import type { StopRecord } from '../../domain/topologies/copies/stop-record';
 import { isStopRecord } from '../../stored/stop-record';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
 
 const volumeOf = ({ node }: StopRecord): string =>
   `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
 
 /** Replaces the earlier record about that node. @throws Failure */
-export async function writeStopRecord(
+export const writeStopRecord = (
   engine: Engine,
-  { id: topology, name, file, origin }: TopologySnapshot,
+  topology: TopologySnapshot,
   record: StopRecord,
-): Promise<void> {
-  await removeVolume(engine, volumeOf(record));
-  const labels = {
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.takeDown]: JSON.stringify({ kind: 'position', ...record }),
-  };
-  await createVolume(engine, { name: volumeOf(record), labels });
-}
+): Promise<void> => writeRecordVolume(engine, topology, volumeOf(record), { kind: 'position', ...record });
 
 /** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {

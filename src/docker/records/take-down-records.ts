@@ -9,26 +9,20 @@ import { parseJson } from '../../domain/model/util/json';
 import type { TakeDownRecord } from '../../domain/topologies/take-down/records';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
-import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
 
 /** A node has at most one record of each kind. */
 const volumeOf = ({ kind, node }: TakeDownRecord): string =>
   `redis-topology-lab-${kind}-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
 
 /** Replaces an earlier record of the same kind about that node. @throws Failure */
-export async function writeTakeDownRecord(
+export const writeTakeDownRecord = (
   engine: Engine,
-  { id: topology, name, file, origin }: TopologySnapshot,
+  topology: TopologySnapshot,
   record: TakeDownRecord,
-): Promise<void> {
-  await removeTakeDownRecord(engine, record);
-  const labels = {
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.takeDown]: JSON.stringify(record),
-  };
-  await createVolume(engine, { name: volumeOf(record), labels });
-}
+): Promise<void> => writeRecordVolume(engine, topology, volumeOf(record), record);
 
 /** @throws Failure */
 export const removeTakeDownRecord = (engine: Engine, record: TakeDownRecord): Promise<void> =>

@@ -1,6 +1,6 @@
 import { capabilities } from '../model/capabilities';
 import { hasOwnKey } from '../model/exercise/copied-keys';
-import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
+import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS } from '../model/exercise/nodes';
 import { isReached } from '../model/exercise/progress';
 import { failedMaster, isShort } from '../model/exercise/sentinel-goals';
 import type { StepId } from '../model/exercise-steps';
@@ -23,6 +23,7 @@ import {
   rightfulMaster,
   selfPeer,
   sentinelNodes,
+  viewsOf,
   votingMasters,
 } from '../model/topology';
 import { allotSlots } from '../topologies/create/cluster-config';

@@ -1,4 +1,3 @@
-import { viewsOf } from '../model/exercise/nodes';
 import { monitorsRightly } from '../model/exercise/sentinel-goals';
 import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { isCommand } from '../model/parse/typed-command';
@@ -18,6 +17,7 @@ import {
   rootMaster,
   selfPeer,
   sentinelNodes,
+  viewsOf,
 } from '../model/topology';
 import { userAction } from '../model/user-actions';
 import { closestWord } from '../model/util/closest-word';

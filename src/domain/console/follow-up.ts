@@ -1,5 +1,5 @@
 import { isLocalhost } from '../model/addresses/addresses';
-import { SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
+import { SENTINEL_SETTINGS } from '../model/exercise/nodes';
 import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { isInLoop } from '../model/health/replica-chains';
 import { hasOption, isCommand } from '../model/parse/typed-command';
@@ -18,6 +18,7 @@ import {
   rootMaster,
   sentinelNodes,
   sentinelsMaster,
+  viewsOf,
 } from '../model/topology';
 import { addressWords, nodeWithId, wrongAddress } from './addresses';
 import { joinWords, type Typed } from './command-line';

@@ -1,4 +1,4 @@
-import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS, viewsOf } from '../model/exercise/nodes';
+import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS } from '../model/exercise/nodes';
 import { currentStep, MASTER_NAME } from '../model/exercise-steps';
 import { decode, hasOption, isCommand } from '../model/parse/typed-command';
 import { countSlots, SLOT_COUNT, type SlotRange, slotsInBoth } from '../model/slot-ranges';
@@ -11,6 +11,7 @@ import {
   rootMaster,
   sentinelNodes,
   sentinelsMaster,
+  viewsOf,
   votingMasters,
 } from '../model/topology';
 import { nodeWithId } from './addresses';

@@ -11,6 +11,7 @@ import type {
   ContainerNode,
   NodeSnapshot,
   ReplicaSeen,
+  SentinelView,
   TopologySnapshot,
 } from './snapshot';
 import { isReadOnly } from './sources';
@@ -400,3 +401,6 @@ export function othersKnownTo({
     ? replication.replicas
     : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
+
+export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
+  answer.kind === 'sentinel' ? answer.views : [];

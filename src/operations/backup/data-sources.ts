@@ -64,8 +64,6 @@ function together(all: readonly FoundData[]): FoundData {
   };
 }
 
-export const namesOf = (sources: readonly DataSource[]): string => sources.map(({ name }) => name).join(', ');
-
 const sourceOf = (path: string, parts: readonly DataFile[]): DataSource => ({
   path,
   name: basename(path),

@@ -9,6 +9,7 @@ import type { BackupShard } from '../../domain/model/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import { formatBytes } from '../../domain/model/format';
 import { atLeast, versionOf } from '../../domain/model/images/server-version';
+import { namesOf } from '../../domain/model/node-names';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
@@ -27,7 +28,7 @@ import { checkBeginnings } from './check-beginning';
 import { discardBackup } from './create-backup';
 import { chunksOf, measure } from './data-file';
 import { dataMasters, imageOf } from './data-masters';
-import { type DataSource, type FoundData, namesOf } from './data-sources';
+import type { DataSource, FoundData } from './data-sources';
 import { progressCounter } from './progress';
 import { checkRestore, type Restored, restoreBackup } from './restore-backup';
 

@@ -28,11 +28,12 @@ import { stoppedMastersIn, type TakeDownRecord } from '../../domain/topologies/t
 import { knowsOpenSlots } from '../../domain/topologies/take-down/succession';
 import { readStartup } from '../../monitor/discovery/startup';
 import type { NodeControl } from '../../monitor/roles';
+import { rest } from '../../wait';
 import { isServerTrouble } from '../nodes/node-handle';
 import type { Info } from '../nodes/node-state';
 import { persistenceOf } from '../nodes/persistence';
 import { reportingWait } from '../nodes/report-wait';
-import { rest, settleAll } from '../nodes/wait';
+import { settleAll } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';
 import { absentMember, freezeOf } from './absent-nodes';
 import { ContentReader } from './content-reader';

@@ -295,12 +295,12 @@ async function waitForRecovery(
   demotion: EarlyDemotion | undefined,
 ): Promise<Text | undefined> {
   const usual = topologyHealth(before).level;
-  const begun = Date.now();
+  const begun = performance.now();
   for (;;) {
     const now = await monitor.query(before.id);
     const { level, sentence } = topologyHealth(now);
     if ((level === 'ok' || level === usual) && clients.calmMs >= CALM_MS) return undefined;
-    const waitedMs = Date.now() - begun;
+    const waitedMs = performance.now() - begun;
     if (waitedMs >= WELL_AGAIN_MS) return sentence;
     if (work.signal.aborted)
       return text(

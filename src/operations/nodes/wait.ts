@@ -4,8 +4,6 @@ import { type Text, text } from '../../domain/model/text';
 import { poll } from '../../wait';
 import { reportingWait } from './report-wait';
 
-export { rest } from '../../wait';
-
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
 export class NotYet {
   constructor(readonly because: string) {}

@@ -20,6 +20,7 @@ import { failsToAppend, keysIn, positionIn } from '../../domain/topologies/take-
 import { detectionMs, knowsOpenSlots } from '../../domain/topologies/take-down/succession';
 import type { NodeControl } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
+import { rest } from '../../wait';
 import { shardsOf } from '../copies/find-shards';
 import { ShardReader } from '../copies/shard-reader';
 import { recordConsent } from '../holds/consent';
@@ -27,7 +28,7 @@ import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from '..
 import { explained } from '../nodes/node-handle';
 import type { Info } from '../nodes/node-state';
 import { reportingWait } from '../nodes/report-wait';
-import { NotYet, rest, settleAll, waitUntil } from '../nodes/wait';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
 import { FAILED_OVER_MS } from './elections';
 import type { Policy } from './policy';

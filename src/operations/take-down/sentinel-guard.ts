@@ -3,7 +3,7 @@ import { errorMessage } from '../../domain/model/failure';
 import type { OperationContext } from '../../domain/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
-import { containerOf, dataNodes, isPresent, isUp, observedRole } from '../../domain/model/topology';
+import { containerOf, dataNodes, isPresent, isUp, observedRole, viewsOf } from '../../domain/model/topology';
 import { isNeverElected } from '../../domain/topologies/failover/plan-failover';
 import { detectionMs, namedBySentinels } from '../../domain/topologies/take-down/succession';
 import type { NodeControl } from '../../monitor/roles';
@@ -85,7 +85,7 @@ export class SentinelGuard {
     if (!master || !nodeIds.includes(master.id) || (await monitor.postMortem(master)) !== undefined) return;
     await settleAll(
       now.nodes.map(async (node) => {
-        const [view] = node.answer.kind === 'sentinel' ? node.answer.views : [];
+        const [view] = viewsOf(node);
         if (!view) return;
         await awaitReconnection(monitor, node, view.masterName, this.operation).catch((error: unknown) => {
           if (!isServerTrouble(error)) throw error;

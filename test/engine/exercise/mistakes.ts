@@ -1,10 +1,9 @@
-import { viewsOf } from '../../../src/domain/model/exercise/nodes';
 import { isReached } from '../../../src/domain/model/exercise/progress';
 import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
 import { slotsInBoth } from '../../../src/domain/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
 import type { Shape } from '../../../src/domain/model/spec';
-import { observedRole, ownSlots } from '../../../src/domain/model/topology';
+import { observedRole, ownSlots, viewsOf } from '../../../src/domain/model/topology';
 import { allotSlots } from '../../../src/domain/topologies/create/cluster-config';
 
 /** Chooses at random. */

@@ -18,15 +18,8 @@ function isPublishedLocally(member: Member, context: CheckContext): boolean {
 }
 
 export function hostAliasProblems(context: CheckContext): Problem[] {
-  const usesOf = ({ start }: Member) => {
-    const words =
-      start.kind === 'server'
-        ? start.directives.flatMap((one) => one.words)
-        : start.kind === 'creator'
-          ? start.launch.words
-          : [];
-    return words.filter(({ value }) => isHostAlias(value.replace(/:\d+$/, '')));
-  };
+  const usesOf = ({ start }: Member) =>
+    (wordsOfStart(start) ?? []).filter(({ value }) => isHostAlias(value.replace(/:\d+$/, '')));
   const all = [...context.nodes, ...context.group.helpers.filter(({ start }) => start.kind === 'creator')];
   const [first] = all.flatMap(usesOf);
   const host = first?.value.replace(/:\d+$/, '');
@@ -70,4 +63,10 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
       span: (usesOf(member)[0] ?? first)?.outer,
       changes: [{ kind: 'item', service: member.service, key: 'extra_hosts', value: `${host}:host-gateway` }],
     }));
+}
+
+/** The words of a server's settings, or of the command that creates a cluster. Undefined for any other start. */
+export function wordsOfStart(start: Member['start']) {
+  if (start.kind === 'server') return start.directives.flatMap((one) => one.words);
+  return start.kind === 'creator' ? start.launch.words : undefined;
 }

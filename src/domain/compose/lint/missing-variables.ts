@@ -2,6 +2,7 @@
 
 import { type Text, text } from '../../model/text';
 import type { Group, Problem } from '../checks/check-context';
+import { wordsOfStart } from '../checks/host-alias';
 import type { Machine, UnsetVariable } from '../read/model';
 import { isServer, type Member, type Setup } from '../setup';
 
@@ -17,12 +18,7 @@ const SAMPLES = [
 
 /** A variable of the container matters if a setting has it, or if a script that is not read may use it. */
 function unsetIn({ service, start }: Member): UnsetVariable[] {
-  const words =
-    start.kind === 'server'
-      ? start.directives.flatMap((one) => one.words)
-      : start.kind === 'creator'
-        ? start.launch.words
-        : undefined;
+  const words = wordsOfStart(start);
   return service.unsetVariables.filter(
     ({ name, isInEnvironment }) =>
       !isInEnvironment || !words || words.some(({ chars }) => chars.some(({ unset }) => unset === name)),

@@ -1,8 +1,7 @@
 /** The sentinels here may promote another replica than the author's did. The two replicas then change places. */
 
-import { viewsOf } from '../../model/exercise/nodes';
 import type { NodeSnapshot } from '../../model/snapshot';
-import { dataNodes, observedRole, sentinelsMaster } from '../../model/topology';
+import { dataNodes, observedRole, sentinelsMaster, viewsOf } from '../../model/topology';
 import { type Alias, DEFAULT_PORT, splitAlias } from './aliases';
 import type { Role } from './headings';
 import type { Interruption } from './interruptions';

@@ -1,8 +1,7 @@
-import { viewsOf } from '../../model/exercise/nodes';
 import { isCommand } from '../../model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { ownSlots, sentinelNodes } from '../../model/topology';
+import { ownSlots, sentinelNodes, viewsOf } from '../../model/topology';
 import { addressAt } from '../addresses';
 import { lossByLine, nodesOfCall, type ToolCall, toolCallIn, whyNoTool } from '../cluster-tool';
 import { findCommand, type ListedCommand } from '../command-list';

@@ -1,7 +1,7 @@
-import { viewsOf } from '../../model/exercise/nodes';
 import { currentStep, MASTER_NAME } from '../../model/exercise-steps';
 import { isCommand } from '../../model/parse/typed-command';
 import type { TopologySnapshot } from '../../model/snapshot';
+import { viewsOf } from '../../model/topology';
 import type { PastedCommand } from './pasted-command';
 
 /** The name under which our sentinels know a master of the text. `monitored`: it is the one in SENTINEL MONITOR. */

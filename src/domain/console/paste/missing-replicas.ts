@@ -1,7 +1,6 @@
-import { viewsOf } from '../../model/exercise/nodes';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { dataNodes, masterOf, observedRole } from '../../model/topology';
+import { dataNodes, masterOf, observedRole, viewsOf } from '../../model/topology';
 import type { PastePlan, PlannedCommand } from './plan-paste';
 
 /** Warns of the replicas that the text relies on, and that will not exist after the ticked commands. */

@@ -1,9 +1,8 @@
 /** Where a run needs the user, and what the console offers there. */
 
-import { viewsOf } from '../../model/exercise/nodes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { dataNodes, isAt, masterOf, rightfulMaster, runIdOf } from '../../model/topology';
+import { dataNodes, isAt, masterOf, rightfulMaster, runIdOf, viewsOf } from '../../model/topology';
 import { addressWords } from '../addresses';
 import { joinWords } from '../command-line';
 import { type Alias, DEFAULT_PORT, isUnplaced } from './aliases';

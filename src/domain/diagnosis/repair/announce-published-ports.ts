@@ -1,6 +1,7 @@
 import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
+import { viewsOf } from '../../model/topology';
 import { nodeRef, REWRITE } from '../../topologies/failover/failover-plan';
 import { setting } from '../links/ends';
 import { NO_FILE, noRepair, type Planned, plan, type RepairStep } from './repair-plan';
@@ -23,9 +24,7 @@ export function planAnnouncePublishedPorts(
   const refusal = whyNotHead(master, snapshot);
   if (refusal) return noRepair(refusal);
   const replicas = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
-  const views = snapshot.nodes.flatMap((node) =>
-    (node.answer.kind === 'sentinel' ? node.answer.views : []).map((view) => ({ node, view })),
-  );
+  const views = snapshot.nodes.flatMap((node) => viewsOf(node).map((view) => ({ node, view })));
   const announce = (node: NodeSnapshot): RepairStep => ({
     kind: 'command',
     what: text('{0} announces itself as {1}', node.name, `${host}:${node.container?.publishedPort}`),

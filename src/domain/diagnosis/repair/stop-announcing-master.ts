@@ -2,7 +2,7 @@ import { namesOf } from '../../model/node-names';
 import type { Repair } from '../../model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
-import { masterOf, observedRole } from '../../model/topology';
+import { masterOf, observedRole, viewsOf } from '../../model/topology';
 import { nodeRef, REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import {
   type CommandStep,
@@ -70,7 +70,7 @@ export function planStopAnnouncingMaster(
     (name): RedisCommand => ['CONFIG', 'SET', name, name.endsWith('port') ? '0' : ''],
   );
   const resets = snapshot.nodes.flatMap((node): RepairStep[] =>
-    (node.answer.kind === 'sentinel' ? node.answer.views : []).map(({ masterName }) => ({
+    viewsOf(node).map(({ masterName }) => ({
       kind: 'command',
       what: text('{0} forgets the replicas and the other sentinels, and discovers them again', node.name),
       node: nodeRef(node),

@@ -1,9 +1,8 @@
 import { STEPS } from '../exercise-steps';
 import type { TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
-import { observedRole } from '../topology';
+import { observedRole, viewsOf } from '../topology';
 import { slotsAreShared } from './cluster-goals';
-import { viewsOf } from './nodes';
 import { isReached } from './progress';
 
 /** What the report of each exercise shows, in this order. The ids are stored in transcripts. */

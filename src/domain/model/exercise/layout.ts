@@ -1,9 +1,8 @@
 import { shortId } from '../format';
 import { formatSlots } from '../slot-ranges';
 import type { IntendedRole, TopologySnapshot } from '../snapshot';
-import { addressOf, hasContainer, masterOf, nodeAt, observedRole, ownSlots } from '../topology';
+import { addressOf, hasContainer, masterOf, nodeAt, observedRole, ownSlots, viewsOf } from '../topology';
 import { isRecord } from '../util/json';
-import { viewsOf } from './nodes';
 
 /** What a report says about a node. It is stored with each check, because a stopped node has no role and no port. */
 export interface NodeLayout {

@@ -1,4 +1,4 @@
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { masterOf, observedRole } from '../topology';
 
 /** What the learner is told to configure. After a split vote, sentinels wait for twice the failover timeout. */
@@ -15,9 +15,6 @@ export const MIN_SLOTS = 4096;
 
 export const replicasOf = (master: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot[] =>
   snapshot.nodes.filter((node) => masterOf(node, snapshot) === master);
-
-export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
-  answer.kind === 'sentinel' ? answer.views : [];
 
 /** The master to which a replica is connected. */
 export function linkedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {

@@ -1,9 +1,18 @@
 import { MASTER_NAME } from '../exercise-steps';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { text } from '../text';
-import { dataNodes, isAt, mastersOf, nodeAt, observedRole, rightfulMaster, sentinelNodes } from '../topology';
+import {
+  dataNodes,
+  isAt,
+  mastersOf,
+  nodeAt,
+  observedRole,
+  rightfulMaster,
+  sentinelNodes,
+  viewsOf,
+} from '../topology';
 import { hasOwnKey } from './copied-keys';
-import { SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS, viewsOf } from './nodes';
+import { SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS } from './nodes';
 import {
   allRespond,
   type Check,

@@ -1,7 +1,7 @@
 import { isDown as isOutOfReach } from '../answers/peer-reports';
 import type { ClusterPeer, ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { nodeAt, observedRole } from '../topology';
+import { nodeAt, observedRole, viewsOf } from '../topology';
 import { oncePer } from '../util/cache';
 
 /** The failovers in progress, derived from this one snapshot; nothing is remembered between rounds. */
@@ -131,7 +131,7 @@ const LEADER_SHOWS_MS = 5000;
 
 /** Whether the sentinels agree that the master is down, and yet none attempts a failover. */
 export function isWaitingToRetry(snapshot: TopologySnapshot): boolean {
-  const views = snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []));
+  const views = snapshot.nodes.flatMap(viewsOf);
   // Only the leader reports a failover, and it may be a sentinel that the others reach but we do not.
   const haveAllAnswered = views.every(
     ({ otherSentinels }) => otherSentinels.filter(({ flags }) => !isOutOfReach(flags)).length < views.length,

@@ -89,8 +89,8 @@ export async function restartNode(
     needsNoSnapshot: master !== undefined && (resyncs || (await loadsAppendOnlyFile())),
     beforeStop: async () => {
       await saveConfig(monitor, node);
-      const hold = pauseForStop(node) === 'pause' ? pauseCommands('pause', STOPPED_MS) : [];
-      if (dump && !startsEmpty) await compactAppendOnlyFile(await server(), hold);
+      const pause = pauseForStop(node) === 'pause' ? pauseCommands('pause', STOPPED_MS) : [];
+      if (dump && !startsEmpty) await compactAppendOnlyFile(await server(), pause);
       if (master) await assertRoles(monitor, node, master);
       if (!startsEmpty) return;
       await operation.proveLock?.();

@@ -79,7 +79,7 @@ export class ClientGate {
   }
 
   /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */
-  async hold({ id }: NodeSnapshot): Promise<void> {
+  async renewPause({ id }: NodeSnapshot): Promise<void> {
     const record = this.#freezes.get(id);
     if (!record) return;
     const connection = await this.monitor.connectionTo(id);

@@ -32,7 +32,7 @@ export class QuietServer {
   readonly #log: Log;
   /** How long a pause lasts unless it is renewed, ms. */
   readonly #pauseMs: number;
-  #hold: readonly RedisCommand[] = [];
+  #pauseCommands: readonly RedisCommand[] = [];
   #pause: WritePause | undefined;
   #renewal: NodeJS.Timeout | undefined;
   /** When the pause may expire (performance.now(), ms). */
@@ -66,7 +66,7 @@ export class QuietServer {
     const server = { name: this.node.name, connection: this.#connection };
     this.#pause = await pauseWrites(server, how, this.#log, this.#pauseMs, REPLY_MS);
     this.#until = this.#pause.until;
-    this.#hold = pauseCommands(how, this.#pauseMs);
+    this.#pauseCommands = pauseCommands(how, this.#pauseMs);
     if (this.#pauseMs === WRITE_PAUSE_MS && how === 'pause')
       this.#renewal = setInterval(() => this.#renew(), RENEW_MS);
   }
@@ -74,7 +74,7 @@ export class QuietServer {
   /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
   async info(): Promise<Info> {
     const sentAt = performance.now();
-    const replies = await this.#connection.batch([...this.#hold, ['INFO']]);
+    const replies = await this.#connection.batch([...this.#pauseCommands, ['INFO']]);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     this.#until = Math.max(this.#until, sentAt + this.#pauseMs);
     this.#hasLapsed = false;
@@ -88,7 +88,7 @@ export class QuietServer {
    */
   async save(): Promise<void> {
     const save = async (): Promise<ServerError | undefined> =>
-      (await this.#connection.batch([['SAVE'], ...this.#hold], SAVED_MS)).find(
+      (await this.#connection.batch([['SAVE'], ...this.#pauseCommands], SAVED_MS)).find(
         (reply) => reply instanceof ServerError,
       );
     // A background save that is already running lacks the latest writes, so try again after it.
@@ -105,7 +105,7 @@ export class QuietServer {
     const connection = this.#connection;
     const rules = (await readSettings(connection)).users?.get('default');
     if (rules && restrictsLoading(rules))
-      await compactAppendOnlyFile({ name: this.node.name, connection }, this.#hold);
+      await compactAppendOnlyFile({ name: this.node.name, connection }, this.#pauseCommands);
   }
 
   /** Lets clients write again. Never throws. @param first what to send before that */
@@ -113,7 +113,7 @@ export class QuietServer {
     clearInterval(this.#renewal);
     const pause = this.#pause;
     this.#pause = undefined;
-    this.#hold = [];
+    this.#pauseCommands = [];
     if (first.length > 0)
       await this.#connection
         .batch(first)
@@ -133,7 +133,7 @@ export class QuietServer {
     this.#until = sentAt + this.#pauseMs;
     // A server that does not reply is saving or has exited, and accepts no writes either.
     this.#connection
-      .batch(this.#hold)
+      .batch(this.#pauseCommands)
       .catch((error: unknown) => this.#log.debug(`pausing ${this.node.name}: ${errorMessage(error)}`));
   }
 }

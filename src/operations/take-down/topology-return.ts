@@ -387,7 +387,7 @@ export class Return {
     const acts = this.#afterStart.flatMap(([id, act]) => (id === node.id ? [act] : []));
     for (let end = performance.now() + BACK_MS; ; await rest(20))
       try {
-        await this.#gate.hold(node);
+        await this.#gate.renewPause(node);
         await (await monitor.connectionTo(node.id)).batch([['PING']]);
         const warnings: (Text | undefined)[] = [];
         for (const act of acts) warnings.push(await act());

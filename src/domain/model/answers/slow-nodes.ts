@@ -1,6 +1,5 @@
 import { isAt } from '../addresses/node-address';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { viewsOf } from '../topology';
 import { bestOf, peerReportsIn } from './peer-reports';
 
 /** Plain replication has no such timeout, so it gets the one that we give sentinels and clusters by default. ms */
@@ -17,7 +16,7 @@ const BUSY_MS = 60_000;
 function ownTimeoutMs({ shape, spec, nodes }: TopologySnapshot): number {
   if (shape === 'replication') return REPLICATION_MS;
   if (shape === 'cluster') return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : NODE_TIMEOUT_MS;
-  const [view] = nodes.flatMap(viewsOf);
+  const [view] = nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []));
   return view?.downAfterMs ?? (spec?.shape === 'sentinel' ? spec.downAfterMs : DOWN_AFTER_MS);
 }
 

@@ -4,10 +4,11 @@ import { programsIn } from '../../domain/clients/programs/sampled/unnamed-nodes'
 import { isAt } from '../../domain/model/addresses/node-address';
 import { errorMessage } from '../../domain/model/failure';
 import { isBeingDemoted } from '../../domain/model/health/node-health';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { commandCounts } from '../../domain/model/parse/client-list';
 import { parseInfo } from '../../domain/model/parse/info';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import type { Text } from '../../domain/model/text';
 import { sentinelNodes, sentinelsMaster } from '../../domain/model/topology';
 import type { ServerAccess } from '../../monitor/roles';

@@ -1,6 +1,6 @@
 // Scripts that keep a server from doing anything else.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeRef } from '../../domain/model/snapshot';
+import type { NodeRef } from '../../domain/model/node-ref';
 import type { ServerAccess } from '../../monitor/roles';
 import { ServerError } from '../../redis/reply';
 import { ownConnection } from '../nodes/node-handle';

@@ -9,10 +9,11 @@ import {
   type Memory,
   memoryOf,
 } from '../../domain/model/memory-limits';
+import type { NodeRef } from '../../domain/model/node-ref';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { nothingChanged } from '../../domain/model/partly-done';
-import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
+import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { type FailoverOutcome, nodeByRef } from '../../domain/topologies/failover/failover-plan';
 import {

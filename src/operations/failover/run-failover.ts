@@ -1,8 +1,9 @@
 import { isLoadingData } from '../../domain/model/answers/node-answers';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
 import { nothingChanged } from '../../domain/model/partly-done';
-import type { NodeRef, TopologySnapshot } from '../../domain/model/snapshot';
+import type { TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { votingMasters } from '../../domain/model/topology';
 import {

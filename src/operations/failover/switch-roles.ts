@@ -1,10 +1,10 @@
 import { assertChecks, type Check } from '../../domain/model/checks';
 import { errorMessage, Failure, throwIfCancelled } from '../../domain/model/failure';
 import type { Log } from '../../domain/model/log';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { LockLost, NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
 import { nothingChanged } from '../../domain/model/partly-done';
-import type { NodeRef } from '../../domain/model/snapshot';
 import { render, type Text, text } from '../../domain/model/text';
 import { userAction } from '../../domain/model/user-actions';
 import {

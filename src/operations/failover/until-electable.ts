@@ -1,8 +1,9 @@
 import { readLogTail } from '../../docker/containers/logs';
 import { errorMessage, Failure } from '../../domain/model/failure';
+import type { NodeRef } from '../../domain/model/node-ref';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { parseInfo } from '../../domain/model/parse/info';
-import type { NodeRef, NodeSnapshot, ServerFacts, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../domain/model/snapshot';
 import { text } from '../../domain/model/text';
 import { containerOf, nodeAt, votingMasters } from '../../domain/model/topology';
 import {

@@ -1,11 +1,11 @@
 import { errorMessage, Failure } from '../../domain/model/failure';
+import type { NodeRef } from '../../domain/model/node-ref';
 import type { OperationContext } from '../../domain/model/operation-context';
 import { clusterView } from '../../domain/model/parse/cluster-nodes';
 import type {
   ClusterView,
   IntendedRole,
   JoiningNode,
-  NodeRef,
   NodeSnapshot,
   TopologySnapshot,
 } from '../../domain/model/snapshot';

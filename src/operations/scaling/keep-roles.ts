@@ -1,6 +1,6 @@
 import { errorMessage } from '../../domain/model/failure';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { fieldsOf } from '../../domain/model/parse/sentinel';
-import type { NodeRef } from '../../domain/model/snapshot';
 import type { ServerAccess } from '../../monitor/roles';
 import { settleAll } from '../nodes/wait';
 

@@ -7,10 +7,11 @@ import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../domain
 import { monitoredName } from '../../domain/model/health/node-health';
 import { refuseLoss } from '../../domain/model/loss';
 import { namesOf } from '../../domain/model/node-names';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { afterChanges } from '../../domain/model/partly-done';
 import { openSlots } from '../../domain/model/slots/slot-owners';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, observedRole, ownSlots, topologyStructure } from '../../domain/model/topology';
 import { userAction } from '../../domain/model/user-actions';

@@ -3,9 +3,10 @@ import { writeTakeDownRecord } from '../../docker/records/take-down-records';
 import { errorMessage } from '../../domain/model/failure';
 import { formatCount } from '../../domain/model/format';
 import { refuseLoss } from '../../domain/model/loss';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { NEVER, type OperationContext } from '../../domain/model/operation-context';
 import { mayHaveMoreThanKeys } from '../../domain/model/parse/beside-keys';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import { containerOf, isUp, observedRole, sentinelsMaster } from '../../domain/model/topology';
 import {

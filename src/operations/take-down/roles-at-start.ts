@@ -2,8 +2,9 @@
 
 import { errorMessage, Failure } from '../../domain/model/failure';
 import { sentinelViews } from '../../domain/model/health/node-health';
+import type { NodeRef } from '../../domain/model/node-ref';
 import { LockLost, type OperationContext } from '../../domain/model/operation-context';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../domain/model/snapshot';
 import { type Text, text } from '../../domain/model/text';
 import {
   containerOf,

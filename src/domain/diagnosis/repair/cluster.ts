@@ -1,10 +1,11 @@
 import { isLoopback } from '../../model/addresses/addresses';
 import { turnsUsAway } from '../../model/answers/refusals';
+import type { NodeRef } from '../../model/node-ref';
 import { isBelow, type MisannouncedEvidence } from '../../model/observed/evidence';
 import { placeOf } from '../../model/rules/address-place';
 import type { Repair } from '../../model/rules/remedy';
 import { formatSlots } from '../../model/slot-ranges';
-import type { ClusterPeer, ClusterView, NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { text } from '../../model/text';
 import { hostOf, isMasterElsewhere, masterOf, observedRole, topologyStructure } from '../../model/topology';
 import { userAction } from '../../model/user-actions';

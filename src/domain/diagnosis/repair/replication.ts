@@ -1,10 +1,11 @@
 import { isMerelyUnasked } from '../../model/health/node-health';
 import { unresolvedNames } from '../../model/logs/log-causes';
 import { machinesOf } from '../../model/machines';
+import type { NodeRef } from '../../model/node-ref';
 import type { Repair } from '../../model/rules/remedy';
 import { majorityOf } from '../../model/sizes';
 import { countSlots } from '../../model/slot-ranges';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { isReadOnly } from '../../model/sources';
 import { type Text, text } from '../../model/text';
 import { masterOf, observedRole, votingMasters } from '../../model/topology';

@@ -1,9 +1,10 @@
 import { isAddress, isLocalhost } from '../../model/addresses/addresses';
 import { namesOf } from '../../model/node-names';
+import type { NodeRef } from '../../model/node-ref';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../model/parse/sentinel';
 import type { Repair } from '../../model/rules/remedy';
 import { majorityOf } from '../../model/sizes';
-import type { NodeRef, NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { dataNodes, mastersOf, nodeAt, onlyMaster, seenByMaster } from '../../model/topology';
 import { nodeRef, type RedisCommand } from '../../topologies/failover/failover-plan';

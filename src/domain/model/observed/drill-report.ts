@@ -1,6 +1,6 @@
 /** What a drill has measured, as the activity stores it. */
 
-import type { NodeRef } from '../snapshot';
+import type { NodeRef } from '../node-ref';
 import type { Shape } from '../spec';
 import type { Text } from '../text';
 import type { ProgramImpact } from './program-impact';

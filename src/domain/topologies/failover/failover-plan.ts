@@ -1,6 +1,7 @@
 import type { Check } from '../../model/checks';
 import { atLeast } from '../../model/images/server-version';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef } from '../../model/node-ref';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import { hostOf } from '../../model/topology';
 import { deepEqual } from '../../model/util/deep-equal';

@@ -1,6 +1,7 @@
 import { isAddress } from '../../model/addresses/addresses';
 import { sentinelViews } from '../../model/health/node-health';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeRef } from '../../model/node-ref';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { hostOf, isAt, observedRole, seenByMaster } from '../../model/topology';
 import { nodeRef } from './failover-plan';
 

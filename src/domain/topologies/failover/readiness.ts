@@ -8,8 +8,8 @@ import {
 } from '../../model/config/server-settings';
 import { formatBytes } from '../../model/format';
 import { fitsLikeItsMaster, hasSameLimit, memoryOf, whenFull } from '../../model/memory-limits';
+import type { NodeRef } from '../../model/node-ref';
 import { serverFacts } from '../../model/parse/info';
-import type { NodeRef } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 
 /** What a data node reports right before a failover. */

@@ -1,10 +1,11 @@
 import { monitoredName, sentinelViews } from '../../model/health/node-health';
 import { namesOf } from '../../model/node-names';
+import type { NodeRef } from '../../model/node-ref';
 import { majorityOf, quorumRemarks } from '../../model/sizes';
 import { countSlots, formatSlots, type SlotRange } from '../../model/slot-ranges';
 import type { Move } from '../../model/slots/move';
 import { openSlots } from '../../model/slots/slot-owners';
-import type { NodeRef, NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { type Text, text } from '../../model/text';
 import {
   containerOf,

@@ -74,7 +74,7 @@ export async function switchRoles(
   prepare?: () => Promise<() => Promise<void>>,
 ): Promise<{ heldMs: number; lostBytes: number }> {
   const { plan, master, to, others, steps, log, keepClients } = context;
-  const pause = await pauseUntilSynced(master, to, plan.hold, equalWithinMs, signal, log);
+  const pause = await pauseUntilSynced(master, to, plan.pauseMethod, equalWithinMs, signal, log);
   let released: number;
   let following: Promise<PromiseSettledResult<void>[]> | undefined;
   try {
@@ -91,7 +91,7 @@ export async function switchRoles(
     // Sentinels immediately query the nodes they are told about. The old master must already report its new role: a
     // sentinel that still sees the old one needs 10 s to agree.
     await tell?.();
-    const last = [...(keepClients ? [] : [DROP_CLIENTS]), ...(plan.hold === 'pause' ? [RELEASE] : [])];
+    const last = [...(keepClients ? [] : [DROP_CLIENTS]), ...(plan.pauseMethod === 'pause' ? [RELEASE] : [])];
     if (last.length > 0)
       await sendUntilAccepted(master, last, (cause) => new NotFollowing(master, to, cause));
     released = performance.now();

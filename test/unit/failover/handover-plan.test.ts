@@ -108,12 +108,12 @@ describe('replication', () => {
     ['6.2.0', 'pause'],
     ['6.0.20', 'refuse'],
     ['5.0.0', 'refuse'],
-  ])('Redis %s holds writes by: %s', (version, hold) => {
+  ])('Redis %s holds writes by: %s', (version, pauseMethod) => {
     const t = topology('replication', [
       observed(0, ofVersion(master(1, [[1, 1]]), version)),
       observed(1, replica(0)),
     ]);
-    expect(planned(planFailover(t)).hold).toBe(hold);
+    expect(planned(planFailover(t)).pauseMethod).toBe(pauseMethod);
   });
 
   test('Redis 4 cannot', () => {
@@ -233,7 +233,7 @@ describe('cluster', () => {
 
   test('by the cluster’s own command', () => {
     const plan = planned(planFailover(cluster(a, b, c), 't/n1'));
-    expect([plan.method, plan.hold, plan.steps[0]?.commands]).toEqual([
+    expect([plan.method, plan.pauseMethod, plan.steps[0]?.commands]).toEqual([
       'clusterFailover',
       'server',
       ['CLUSTER FAILOVER'],

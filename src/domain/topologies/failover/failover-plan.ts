@@ -10,7 +10,7 @@ import type { Overwrite } from '../copies/compare-replies';
 /**
  * How a master hands over.
  *
- * - `switch`: we hold writes and change the roles ourselves.
+ * - `switch`: we pause writes and change the roles ourselves.
  * - `announce`: the same, and the sentinels learn of it through a majority vote and a hello message.
  * - `monitor`: the same with a single sentinel, which is told to monitor the new master.
  * - `clusterFailover`: CLUSTER FAILOVER, which holds writes itself and loses nothing.
@@ -56,7 +56,7 @@ export function stepLines(steps: readonly FailoverStep[]): Text[] {
 export interface SwitchPlan {
   readonly kind: 'failover';
   readonly method: FailoverMethod;
-  readonly hold: PauseMethod;
+  readonly pauseMethod: PauseMethod;
   readonly master: NodeRef;
   readonly to: NodeRef;
   /** Its other responding replicas. */
@@ -199,7 +199,7 @@ export function switchSteps(
   name: string,
   save: RedisCommand,
 ): FailoverStep[] {
-  const { master, to, others, sentinels, hold } = plan;
+  const { master, to, others, sentinels, pauseMethod } = plan;
   if (plan.method === 'clusterFailover') {
     return [
       {
@@ -215,7 +215,7 @@ export function switchSteps(
   const steps: FailoverStep[] = [
     {
       what:
-        hold === 'pause'
+        pauseMethod === 'pause'
           ? text(
               '{0} pauses writes; if the failover is interrupted, writes resume after {1} ms',
               master.name,
@@ -223,7 +223,7 @@ export function switchSteps(
             )
           : text('{0} pauses writes', master.name),
       node: master.name,
-      commands: shown(pauseCommands(hold)),
+      commands: shown(pauseCommands(pauseMethod)),
     },
     {
       what: text('Wait until {0} has caught up', to.name),
@@ -259,7 +259,7 @@ export function switchSteps(
   steps.push({
     what: text('Disconnect the clients of {0}', master.name),
     node: master.name,
-    commands: shown([DROP_CLIENTS, ...(hold === 'pause' ? [RELEASE] : [])]),
+    commands: shown([DROP_CLIENTS, ...(pauseMethod === 'pause' ? [RELEASE] : [])]),
   });
   for (const r of others)
     steps.push({

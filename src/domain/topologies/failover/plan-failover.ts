@@ -181,15 +181,15 @@ function planSwitch(
   master: NodeSnapshot,
   chosen: NodeSnapshot,
 ): FailoverPlan {
-  const hold = holdMethod(snapshot, master);
-  if (!hold) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
+  const pauseMethod = pauseMethodOf(snapshot, master);
+  if (!pauseMethod) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
   const sentinels = sentinelNodes(snapshot);
   const others = shard.replicas.filter((r) => r.id !== chosen.id);
   const isThere = (n: NodeSnapshot) => n.answer.kind === 'data' || n.answer.kind === 'sentinel';
   const absent = [...others, ...sentinels].filter((n) => !isThere(n)).map(nodeRef);
   const roles = {
     method: methodFor(snapshot),
-    hold,
+    pauseMethod,
     master: nodeRef(master),
     to: newMasterRef(snapshot, chosen),
     others: others.filter(isThere).map(nodeRef),
@@ -210,7 +210,7 @@ function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
   return sentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
 }
 
-function holdMethod(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
+function pauseMethodOf(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
   return snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
 }
 
@@ -261,9 +261,9 @@ function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Tex
     : text('The sentinels report a different master');
 }
 
-function cost(snapshot: TopologySnapshot, { hold, absent }: Pick<SwitchPlan, 'hold' | 'absent'>): Text[] {
+function cost(snapshot: TopologySnapshot, { pauseMethod, absent }: Pick<SwitchPlan, 'pauseMethod' | 'absent'>): Text[] {
   const said = [
-    hold === 'refuse'
+    pauseMethod === 'refuse'
       ? text(
           'Until the replica has taken over, writes fail with NOREPLICAS, because this server cannot pause them',
         )
